@@ -124,7 +124,9 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
      * recomputed now, so that the page never pairs the new consensus head with an outdated position. For example,
      * op-node can receive a replacement block by gossip before this node applies it, and then counts as diverged. If
      * this node were elected next, it would still treat its op-node as diverged. */
-    if ((is_rewind || n->rewind.head_position == POSITION_DIVERGED) && is_live_entry(n, index)) {
+    const bool is_off_chain =
+        n->rewind.head_position == POSITION_DIVERGED || n->rewind.head_position == POSITION_ON_DISCARDED;
+    if ((is_rewind || is_off_chain) && is_live_entry(n, index)) {
         leader_view_build(&n->core, &view);
         move_head_assess(&n->core, &n->rewind, &view, now_ms);
         if (is_rewind)

@@ -95,6 +95,13 @@ static bool is_intermediary(const struct host *from, const struct host *to)
     return false;
 }
 
+/* Its blocks may be on time, but users gain nothing from them, as in a stall. */
+static bool builds_orphaned_blocks(const struct host *h)
+{
+    const struct world *w = h->world;
+    return !block_is_good(w, w->chain_head) && !is_recent(w, h->truth.elected_ms, STALE_MS - LATE_SLACK_MS);
+}
+
 static void check_target(const struct host *from, const struct host *to)
 {
     struct world *w = from->world;
@@ -162,7 +169,8 @@ void check_transfer(struct host *from, const struct host *to)
     bool is_late = is_recent(w, late_ms, late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
     bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
     bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
-    bool is_suspected = from->truth.suspected_until_ms > w->now_ms || falls_behind(from);
+    bool is_suspected =
+        from->truth.suspected_until_ms > w->now_ms || falls_behind(from) || builds_orphaned_blocks(from);
     if (to != NULL)
         check_target(from, to);
     if (!is_worse(from, to, has_committed) && !is_preferred && !is_suspected && (!is_late || is_held))

@@ -244,6 +244,23 @@ void scenario_partial_partition(struct world *w)
 
 /* ---- builders that fail only while their node leads ---- */
 
+/* Returns how often a node that has led twice has been followed by one that had not led yet. */
+static uint64_t run_and_count_late_firsts(struct world *w, struct host *leader, uint64_t for_ms)
+{
+    unsigned terms[HOSTS_MAX] = {0};
+    uint64_t count = 0;
+    terms[leader->index] = 1;
+    for (const uint64_t end_ms = w->now_ms + for_ms; w->now_ms < end_ms; run_ms(w, 500)) {
+        struct host *next = world_find_leader(w);
+        if (next == NULL || next == leader)
+            continue;
+        if (terms[next->index]++ == 0 && terms[leader->index] > 1)
+            count++;
+        leader = next;
+    }
+    return count;
+}
+
 void scenario_overloaded_builders(struct world *w)
 {
     struct host *leader = expect_calm(w);
@@ -256,7 +273,8 @@ void scenario_overloaded_builders(struct world *w)
         /* Each node transfers once in five minutes. */
         most = sequencers * (1 + for_ms / LONGEST_BACKOFF_MS);
     }
-    run_ms(w, for_ms);
+    /* That limit does not keep a voter that has not led yet from its turn. */
+    most += run_and_count_late_firsts(w, leader, for_ms);
     if (sequencers > 1 && w->leaders_seen == leaders)
         world_fail(w, "a leader with an unhealthy builder stays: %s", w->playing);
     expect_transfers(w, leaders, most);

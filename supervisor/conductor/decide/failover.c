@@ -106,7 +106,8 @@ static bool is_under_operator_control(const struct facts *f, const struct assess
 {
     if (assessment_has(a, COND(HALTED)) && !assessment_has(a, COND(DRAINED)))
         return true;
-    if (!assessment_has(a, COND(MANUAL)))
+    /* A stopped conductor leads only if the transfer that came with the stop has failed, so it tries again. */
+    if (!assessment_has(a, COND(MANUAL)) || (assessment_has(a, COND(STOPPED)) && !assessment_has(a, COND(PAUSED))))
         return false;
     if (f->cluster.last.fresh_bootstrap != 0 && !f->cluster.others_led)
         return true;

@@ -54,9 +54,10 @@ static bool is_block_worth_finishing(const struct options *o, const struct asses
 static bool is_log_current(const struct known_cluster *k)
 {
     const struct page_server *leader = cluster_member_or_blank(k, k->last.leader_id);
-    return cluster_is_led_here(k) ||
-           (k->leadership == LEADERSHIP_ELSEWHERE && leader->report_age_ms <= LIMIT_REPORT_AGE_MS &&
-            leader->report.applied_index <= k->view.applied_index);
+    if (cluster_is_led_here(k))
+        return true;
+    return k->leadership == LEADERSHIP_ELSEWHERE && leader->report_age_ms <= LIMIT_REPORT_AGE_MS &&
+           leader->report.applied_index <= k->view.applied_index;
 }
 
 struct plan plan_make(const struct situation *s, const struct assessment *a)

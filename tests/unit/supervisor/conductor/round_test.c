@@ -505,6 +505,18 @@ static void nor_does_one_that_does_not_know_it(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
 }
 
+static void a_stopped_leader_repeats_its_transfer(void **state)
+{
+    (void)state;
+    fake_admin(f, 7, ADMIN_STOP, "");
+    end_block();
+    const struct fake_sent stop = expect_command(NODE_CMD_STOP);
+    fake_node_result(f, &stop, NODE_TIMEOUT, NODE_YES);
+    fake_transfer_result(f, fake_take(f, MSG_TRANSFER).request_id, OC_ETRANSFER);
+    build_blocks(1, 1000);
+    assert_in_range(ms_until_transfer(1000), 0, 15000);
+}
+
 static void followers_with_too_few_peers_still_count(void **state)
 {
     (void)state;
@@ -644,6 +656,7 @@ int main(void)
         TR(so_has_one_that_keeps_losing_them),
         TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
         TR(nor_does_one_that_does_not_know_it),
+        TR(a_stopped_leader_repeats_its_transfer),
         TR(followers_with_too_few_peers_still_count),
         TR(an_unanswered_check_does_not_hide_a_stale_head),
         TR(a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow),
