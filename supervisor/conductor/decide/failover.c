@@ -139,15 +139,6 @@ static bool certainly_cannot_sequence(const struct assessment *a)
     return health.eligibility == ELIGIBILITY_NONE || assessment_has(a, COND(DRAINED) | COND(REJECTED));
 }
 
-/* With two sequencers, B loses its only peer when A's op-node exits. A restarts, finds B, and looks better than B until
- * B's next health check. Returns when that check is due, or 0. */
-static uint64_t peer_check_due_ns(const struct situation *s, const struct assessment *a)
-{
-    if (a->result != ATTEMPT_UNPUBLISHED || !assessment_has(a, COND(NO_PEERS)) || s->round->repaired_ns == 0)
-        return 0;
-    return s->round->repaired_ns + limit_failover_delay_ms(&s->facts->timing.intervals) * MS_NS;
-}
-
 /* Returns a wait during which the leader stays although another voter outranks it, or an all-zero wait. */
 static struct wait find_grace_period(const struct situation *s, const struct assessment *a)
 {
@@ -164,7 +155,6 @@ static struct wait find_grace_period(const struct situation *s, const struct ass
     const struct wait waits[] = {
         operator_choice,
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
-        {WAIT_HEALTH_CHECK, peer_check_due_ns(s, a)},
         {WAIT_EVIDENCE, assessment_has(a, COND(REWOUND)) ? a->soft_deadline_ns : 0},
         /* No transfer happens while all voters have reached --sequencer.max-safe-lag. A newly started sequencer builds
          * one block even beyond that limit, so each transfer would increase the lag. */
@@ -187,8 +177,11 @@ static uint64_t criterion_delay_end_ns(const struct situation *s, const struct p
     const struct tenure *t = s->tenure;
     const bool was_outranked = (t->term.outranked & CRITERION_BIT(c)) != 0;
     const uint64_t since_ns = was_outranked ? t->term.outranked_ns[c] : f->now_ns;
-    const uint64_t delay_ms =
-        max_u64(criteria[c].checks * limit_failover_delay_ms(&f->timing.intervals), criteria[c].delay_ms);
+    /* With two sequencers, B loses its only peer when A's op-node exits, and has nobody to yield to. A restarts, finds
+     * B, and looks better than B until B's next health check. */
+    const bool may_regain_peer = c == CRITERION_ATTEMPT && t->term.has_failed && f->node.has_no_peers;
+    const unsigned checks = may_regain_peer ? 1 : criteria[c].checks;
+    const uint64_t delay_ms = max_u64(checks * limit_failover_delay_ms(&f->timing.intervals), criteria[c].delay_ms);
     const uint64_t end_ns = since_ns + delay_ms * MS_NS;
 
     /* Some faults appear only on the node that leads, so the followers always look healthier. Without this wait, each

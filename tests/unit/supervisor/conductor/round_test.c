@@ -451,7 +451,7 @@ static void a_leader_without_peers_has_failed_unless_all_have_none(void **state)
     assert_int_equal(ms_until_transfer(1000), NEVER_MS);
     assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
     report_of(C)->attempt.has_no_peers = 0;
-    assert_int_equal(ms_until_transfer(1000), 1000);
+    assert_in_range(ms_until_transfer(1000), 2000, 3000);
     expect_target("c");
 }
 
