@@ -42,17 +42,39 @@ static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
     return best_id;
 }
 
-/* Returns whether the voter is fully eligible, and does not confirm that this leader's blocks are timely. It would not
- * report missing gossip, because followers replay nothing while the leader's status report is out of date. */
-static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t now_ms)
+static bool has_stale_head(const struct msg_status_report *report)
+{
+    return (report->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+}
+
+static bool has_any_follower_timely_blocks(const struct core *core, uint64_t now_ms)
+{
+    const struct membership *m = core_membership(core);
+    for (unsigned i = 0; i < m->count; i++) {
+        struct msg_status_report report;
+        uint64_t age_ms;
+        if (peers_get_status_report(core->peers, m->members[i].id, now_ms, &report, &age_ms) &&
+            age_ms < LIMIT_REPORT_AGE_MS && report.failover.gossip == GOSSIP_RECEIVED && !has_stale_head(&report))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the voter is fully eligible, and shows that users get no timely blocks from this leader, whose status
+ * report is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing. They
+ * only stop confirming it. */
+static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t silent_ms, uint64_t now_ms)
 {
     struct msg_status_report report;
     uint64_t age_ms;
     if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) ||
         report.rank_inputs.eligibility != ELIGIBILITY_FULL)
         return false;
-    return report.failover.gossip != GOSSIP_RECEIVED || report.attempt.objection_term != 0 ||
-           (report.rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+    if (report.attempt.objection_term != 0)
+        return true;
+    const bool is_unconfirmed =
+        has_stale_head(&report) || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
+    return is_unconfirmed && !has_any_follower_timely_blocks(core, now_ms);
 }
 
 void silent_supervisor_tick(struct core *core, uint64_t now_ms)
@@ -69,7 +91,7 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless a
      * ready voter does not get those blocks. */
     const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
-    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, now_ms)))
+    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, age_ms, now_ms)))
         return;
     /* No transfer can succeed while the last entry does not reach the target. */
     if (driver_is_replication_overdue(core->driver, now_ms, target_id)) {

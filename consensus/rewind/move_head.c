@@ -140,6 +140,7 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
         c.rebuilt = rewind->rebuilt;
     else
         c.rebuilt = (struct rebuilt_block){0};
+    c.is_leader = core_view(core).leader_ready;
     enum head_position position = self != NULL ? head_position_find(&c, &rewind->verdict, self) : POSITION_ON_CHAIN;
     if (position != rewind->head_position || (self != NULL && hash_is_known(self->rewound_to.hash)))
         core_mark_dirty(core);

@@ -35,16 +35,18 @@ static enum head_position classify_by_derived(const struct block_index *index, c
 /* Returns whether the member's op-node is on discarded blocks that L1 may contradict, so that op-node leaves them once
  * it checks L1. An operator also rewinds for an L1 reorg that no quorum can confirm, and the log does not say so. The
  * operator's blocks therefore count unless the committed chain has their L1 origin. */
-static bool may_be_orphaned(const struct block_index *index, const struct member_report *m)
+static bool may_be_orphaned(const struct head_input *in, const struct member_report *m)
 {
+    const struct block_index *index = in->block_index;
     enum rewind_reason reason = block_index_discard_reason(index, &m->head);
     if (reason == REWIND_L1_REORG || reason == REWIND_MAJORITY)
         return true;
-    /* A rewind to below the block index leaves only the heights of some discarded blocks. An op-node that is one block
-     * ahead may merely have got a new block before this node has applied it. */
+    /* A rewind to below the block index leaves only the heights of some discarded blocks. A follower's op-node may be
+     * ahead merely because it has got new blocks before this node has applied them, and a leader's by the
+     * block that it is committing. */
     const struct block_id *head = block_index_head(index);
-    const bool is_far_ahead = head != NULL && m->head.number > head->number + 1;
-    if (reason == REWIND_NONE && (contradicts_index(index, &m->head) || is_far_ahead))
+    const bool is_ahead = in->is_leader && head != NULL && m->head.number > head->number + 1;
+    if (reason == REWIND_NONE && (contradicts_index(index, &m->head) || is_ahead))
         reason = block_index_discard_reason_by_height(index, &m->head);
     return (reason == REWIND_OPERATOR || reason == REWIND_L1_REORG) && hash_is_known(m->origin.hash) &&
            block_index_epoch_by_origin(index, &m->origin) == NULL;
@@ -58,7 +60,7 @@ enum head_position head_position_find(const struct head_input *in, const struct 
         return POSITION_ON_CHAIN;
     if (v->evidence.kind == EVIDENCE_DERIVED)
         return classify_by_derived(index, v, m);
-    if (may_be_orphaned(index, m))
+    if (may_be_orphaned(in, m))
         return POSITION_ON_DISCARDED;
     if (block_index_discard_reason(index, &m->head) != REWIND_NONE || contradicts_index(index, &m->head))
         return POSITION_DIVERGED;

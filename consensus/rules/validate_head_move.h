@@ -56,6 +56,7 @@ struct head_input {
     uint64_t last_index; /* The index of this node's last log entry. */
     uint64_t stall_l1;   /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
     const struct block_id *requested_head; /* The head that an operator wants adopted, or NULL. */
+    bool is_leader;                        /* This node leads, and has applied all committed entries. */
     bool is_forced; /* The request may discard blocks, because it has --force or follows the recovery advice. */
 };
 

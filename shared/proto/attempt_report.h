@@ -20,8 +20,10 @@ enum attempt_result {
 /* Whether a visible repair has earned a node an attempt that it has not made yet. */
 enum visible_repair {
     VISIBLE_REPAIR_NONE,
-    VISIBLE_REPAIR_FIRST,    /* No repair of the node has been in vain in this outage. */
-    VISIBLE_REPAIR_REPEATED, /* One has, or the repair is no longer recent. Untried voters go first. */
+    /* The others are listed by their claim to the next attempt, weakest first. */
+    VISIBLE_REPAIR_REPEATED, /* A repair of the node has been in vain in this outage. It takes its ordinary turn. */
+    VISIBLE_REPAIR_EARLIER,  /* None has, but the repair is no longer recent. */
+    VISIBLE_REPAIR_FIRST,    /* None has, and the repair is recent. */
 };
 
 struct round_id {

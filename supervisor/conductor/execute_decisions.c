@@ -118,7 +118,7 @@ static bool update_round(struct conductor *c)
     const enum attempt_result before = attempt_result_of(&c->attempt, f);
 
     attempt_update(&c->attempt, f, &c->assessment);
-    attempt_watch_elections(&c->attempt, f, c->round.is_under_way);
+    attempt_watch_elections(&c->attempt, f, round_is_outage(&c->round, f));
     if (cluster_is_led_here(&f->cluster) && c->round.is_under_way && attempt_note_leading(&c->attempt))
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));

@@ -30,11 +30,7 @@ static enum attempt_result find_early_end(const struct conductor *c)
     const bool has_held_up_round =
         has_started || c->facts.now_ns >= c->tenure.term.began_ns + LIMIT_RESPONSE_MS * MS_NS;
     const bool has_committed = c->facts.progress.own_commit_ns > c->tenure.term.began_ns;
-    /* Leaders that wait for proof of an L1 reorg transfer before any deadline. Without a first result, no round would
-     * begin, and leadership would rotate without a backoff. */
-    const bool is_stalled =
-        c->facts.progress.moved_ns != 0 && c->facts.now_ns >= c->facts.progress.moved_ns + LIMIT_RECOVERY_MS * MS_NS;
-    return (c->round.is_under_way || is_stalled) && has_held_up_round && !has_committed ? ATTEMPT_STALLED
+    return round_is_outage(&c->round, &c->facts) && has_held_up_round && !has_committed ? ATTEMPT_STALLED
                                                                                         : ATTEMPT_NONE;
 }
 

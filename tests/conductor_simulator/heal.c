@@ -93,13 +93,15 @@ static bool heal_sequencer(struct host *h)
     struct world *w = h->world;
     struct opnode *o = &h->opnode;
     const bool restarts = !o->up || needs_restart(h) || dice_chance(&w->dice, RESTART_PERCENT);
-    if (o->foreign.is_on || truth_is_op_node_shared(h))
+    /* No health check of its own shows that another conductor uses this op-node too. */
+    const bool was_shared = truth_is_op_node_shared(h);
+    if (o->foreign.is_on || was_shared)
         faults_end_mix_up(w);
     faults_end_on(h);
     h->node_l1 = (struct l1_source){.delay_ms = h->node_l1.delay_ms};
     w->liveness.recurring[h->index].kind = RECURS_NEVER;
     if (!restarts)
-        return fails_check(h);
+        return !was_shared && fails_check(h);
     opnode_kill(o, RESTART_MS, 0);
     if (h->sup.up || (h->powered && !h->managed)) /* else it starts with its supervisor or its machine */
         o->up_at_ms = w->now_ms + RESTART_MS;

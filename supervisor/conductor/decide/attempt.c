@@ -13,10 +13,12 @@ enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns)
 {
     if (!t->is_repaired)
         return VISIBLE_REPAIR_NONE;
+    if (t->repair_backoff_ms != 0)
+        return VISIBLE_REPAIR_REPEATED;
     /* Suppose that many op-nodes restart in vain, or just before the outage. A voter that an operator repairs later
      * must not wait until each of them has had its attempt. */
     const bool is_recent = now_ns < t->ready_ns + LIMIT_REPAIR_PRIORITY_MS * MS_NS;
-    return t->repair_backoff_ms == 0 && is_recent ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_REPEATED;
+    return is_recent ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_EARLIER;
 }
 
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
@@ -108,11 +110,11 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
     }
 }
 
-void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_round_under_way)
+void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_outage)
 {
     const struct known_cluster *k = &f->cluster;
     const uint64_t term = k->view.state == RAFT_ROLE_LEADER ? k->view.term : 0;
-    if (t->elected_term != 0 && t->elected_term != term && t->elected_term != k->led_term && is_round_under_way) {
+    if (t->elected_term != 0 && t->elected_term != term && t->elected_term != k->led_term && is_outage) {
         attempt_note_abandoned(t, f, ATTEMPT_STALLED);
         t->term = t->elected_term;
         t->health = ELIGIBILITY_FULL; /* Its health was not at fault, so better health is no repair. */

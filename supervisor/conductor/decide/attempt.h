@@ -53,9 +53,9 @@ static inline bool attempt_is_extra(const struct attempt *t)
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */
 void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
-/* Records a failed attempt if this node was elected during a round, but could not commit its first entry. The
+/* Records a failed attempt if this node was elected during an outage, but could not commit its first entry. The
  * supervisor is never told that it leads then, and the others would otherwise keep choosing it as untried. */
-void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_round_under_way);
+void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_outage);
 /* Notes that this node leads during a round. Returns whether a repair has earned it this attempt. */
 bool attempt_note_leading(struct attempt *t);
 /* Notes that this node lost leadership before its attempt could help or miss a deadline. */

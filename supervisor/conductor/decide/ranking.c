@@ -135,7 +135,7 @@ static void rank_attempt(struct rank *r, const struct attempt_report *attempt, c
 
     r->attempt_term = attempt->term;
     r->pace_ms = attempt->pace_ms;
-    r->is_first_repair = attempt->repair == VISIBLE_REPAIR_FIRST;
+    r->repair = attempt->repair != VISIBLE_REPAIR_REPEATED ? attempt->repair : VISIBLE_REPAIR_NONE;
     /* A voter without peers would certainly publish nothing, so it needs no attempt to show that. */
     if (baseline->is_unpublished && attempt->has_no_peers != 0 && !attempt_is_stall(result)) {
         result = ATTEMPT_UNPUBLISHED;
@@ -286,7 +286,7 @@ static bool goes_first(const struct page_consensus *page, const struct candidate
          * head, the voter with the highest unsafe head must therefore lead. */
         page->head_valid ? 0 : compare(x->distance, y->distance),
         compare_attempts(x, y),
-        compare(y->is_first_repair, x->is_first_repair),
+        compare(y->repair, x->repair),
         /* The voters take turns whatever else is wrong with them, because a lesser fault may be a result of the stall.
          */
         compare(x->attempt_term, y->attempt_term),

@@ -61,7 +61,7 @@ struct rank {
     enum divergence divergence;
     uint64_t attempt_term, pace_ms; /* See struct attempt_report. */
     /* The remaining fields break ties between transfer targets, but never justify a transfer. */
-    bool is_first_repair;
+    uint32_t repair;  /* An enum visible_repair, which is VISIBLE_REPAIR_NONE for a repeated one. */
     bool is_deriving; /* op-node is rereading L1 after a restart. It follows the head but cannot build yet. */
     /* The distance of the node's clock from the members' median clock, divided by LIMIT_FUTURE_MS and rounded down. The
      * node's time comes from its status report, so even a correct clock seems behind by the report's age. That age is

@@ -15,6 +15,12 @@ uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result)
     return min_u64(max_u64(2 * last_ms, first_ms[result]), LIMIT_ROUND_MAX_MS);
 }
 
+bool round_is_outage(const struct round *r, const struct facts *f)
+{
+    return r->is_under_way ||
+           (f->progress.moved_ns != 0 && f->now_ns >= f->progress.moved_ns + LIMIT_RECOVERY_MS * MS_NS);
+}
+
 static unsigned result_bit(enum attempt_result result)
 {
     return result != ATTEMPT_NONE ? 1U << result : 0;

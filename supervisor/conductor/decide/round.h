@@ -59,6 +59,11 @@ static inline uint64_t round_repaired_turn_ns(const struct round *r)
     return r->repaired_ns != 0 ? r->repaired_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS : UINT64_MAX;
 }
 
+/* Returns whether a leader that loses leadership without a block has failed an attempt. That must hold in a long stall
+ * even before any result. Leaders that wait for proof of an L1 reorg, or that cannot commit their first entry, are gone
+ * before any deadline. No round would begin, and they would take turns forever. */
+bool round_is_outage(const struct round *r, const struct facts *f);
+
 /* Returns the backoff after attempts whose best result was `result`. `last_ms` is the previous backoff, or 0. */
 uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result);
 

@@ -55,8 +55,8 @@ static void on_an_operators_discarded_block_of_another_l1_fork(void **state)
     (void)state;
     history_move(block_index, make_block(91, 1), REWIND_OPERATOR);
     SELF->origin = make_l1_block(28, 1);
-    assert_int_equal(position_at(92, 1), POSITION_ON_CHAIN);
-    assert_int_equal(position_at(95, 1), POSITION_ON_DISCARDED);
+    assert_int_equal(position_at(95, 1), POSITION_ON_CHAIN);
+    assert_int_equal(position_with((struct head_input){.is_leader = true}), POSITION_ON_DISCARDED);
     history_extend(block_index, 92, 120, 2);
     assert_int_equal(position_at(115, 1), POSITION_ON_DISCARDED);
     assert_int_equal(position_at(95, 1), POSITION_ON_DISCARDED); /* known only by its height */

@@ -116,7 +116,17 @@ static void a_repair_goes_first_only_while_it_is_recent(void **state)
     stay(14000, 16, NODE_NO);
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
     stay(2000, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_EARLIER);
+}
+
+static void but_it_stays_before_the_voters_without_one(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_NONE, 1);
+    report_attempt(C, ATTEMPT_NONE, 2);
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_EARLIER;
+    (void)ms_until_transfer(0);
+    expect_target("c");
 }
 
 static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
@@ -256,6 +266,21 @@ static void so_does_one_that_derives_lost_blocks(void **state)
     report_of(B)->failover.sequencers = 1U << C;
     stay(13000, 16, NODE_YES);
     assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
+}
+
+static void a_target_that_fails_does_not_hide_such_a_voter(void **state)
+{
+    (void)state;
+    struct page_server *d = fake_add_server(f, "d", READY_OK);
+    d->contact_age_ms = UINT64_MAX;
+    report_of(C)->attempt.eligibility = report_of(C)->rank_inputs.eligibility = ELIGIBILITY_NONE;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.untried_voters = 1U << 3;
+    (void)ms_until_transfer(0);
+    const struct fake_sent transfer = stop_for_transfer();
+    assert_string_equal(transfer.body.transfer.target_id, "b");
+    fake_transfer_result(f, transfer.request_id, OC_EDEADLINE);
+    stay(1000, 16, NODE_NO);
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "c");
 }
 
 static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
@@ -626,6 +651,7 @@ int main(void)
         TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
         TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
         TR(a_repair_goes_first_only_while_it_is_recent),
+        TR(but_it_stays_before_the_voters_without_one),
         TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
         TR(until_then_it_is_no_target),
         TR(no_attempt_fails_while_the_conductor_is_paused),
@@ -636,6 +662,7 @@ int main(void)
         TR(attempts_of_five_minutes_in_all_end_a_round),
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
         TR(so_does_one_that_derives_lost_blocks),
+        TR(a_target_that_fails_does_not_hide_such_a_voter),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
