@@ -147,6 +147,7 @@ struct assessment assess(const struct situation *s)
         a.gossip = f->gossip.state;
         assess_leader(s, &a);
         a.baseline.is_unpublished = a.result == ATTEMPT_UNPUBLISHED;
+        a.baseline.is_stalled = attempt_is_stall(a.result);
     }
     /* While the leader's next block is not yet due, failed health checks lower the leader's eligibility no further than
      * ELIGIBILITY_DEGRADED. Only a voter with ELIGIBILITY_FULL then has a higher eligibility. */

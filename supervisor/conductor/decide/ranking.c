@@ -81,6 +81,7 @@ struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool le
         if (rank_is_candidate(s) && s->report.rank_inputs.eligibility > ELIGIBILITY_NONE) {
             baseline.current_l1 = max_u64(baseline.current_l1, s->report.derivation.current_l1);
             baseline.l1_timestamp = max_u64(baseline.l1_timestamp, s->report.rank_inputs.l1_timestamp);
+            baseline.unsafe_number = max_u64(baseline.unsafe_number, s->report.unsafe_head.number);
             baseline.safe_number = max_u64(baseline.safe_number, s->report.safe_head.number);
             if ((s->report.rank_inputs.failing & HEALTH_BIT(HEALTH_SAFE_LAG)) == 0)
                 baseline.fresh_safe_number = max_u64(baseline.fresh_safe_number, s->report.safe_head.number);
@@ -129,7 +130,8 @@ static struct attempt_report infer_attempt(const struct msg_status_report *repor
 
 /* The report's own eligibility is not used, because it includes a hold-down until the member learns that the round has
  * ended. The first member to learn that would otherwise get the next attempt, instead of the best-ranked one. */
-static void rank_attempt(struct rank *r, const struct attempt_report *attempt, const struct rank_baseline *baseline)
+static void rank_attempt(struct rank *r, const struct attempt_report *attempt, uint64_t unsafe_number,
+                         const struct rank_baseline *baseline)
 {
     enum attempt_result result = attempt_report_result(attempt, baseline->round);
 
@@ -141,6 +143,9 @@ static void rank_attempt(struct rank *r, const struct attempt_report *attempt, c
         result = ATTEMPT_UNPUBLISHED;
         r->attempt_term = UINT64_MAX;
     }
+    /* Nor does a voter below another's head, whose block would be rejected as the first of a new cluster. */
+    if (baseline->is_stalled && !baseline->page->head_valid && unsafe_number < baseline->unsafe_number)
+        result = (enum attempt_result)max_u64(result, ATTEMPT_REJECTED);
     r->faults[CRITERION_ATTEMPT] = result;
     r->without_hold_down = r->eligibility;
     if (attempt_is_stall(result))
@@ -194,7 +199,7 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
     const bool is_held_back = safe_number < baseline->min_safe_head && baseline->safe_number >= baseline->min_safe_head;
     if (is_held_back || r.divergence != DIVERGENCE_NONE)
         r.eligibility = (enum eligibility)min_u64(r.eligibility, ELIGIBILITY_MAYBE);
-    rank_attempt(&r, &attempt, baseline);
+    rank_attempt(&r, &attempt, report->unsafe_head.number, baseline);
 
     const bool lacks_l1 = has_rank_inputs && baseline->l1_timestamp > inputs.l1_timestamp + LIMIT_L1_NOTICE_MS / 1000;
     /* A stale safe head is a fault only if another voter has a higher one that is not stale. Clocks and settings may

@@ -83,6 +83,8 @@ struct rank_baseline {
     uint64_t round;             /* The number of the current round. Results from earlier rounds no longer count. */
     uint32_t repaired_leaders;  /* See struct round_id. */
     bool is_unpublished;        /* This node leads, and no follower receives its blocks over P2P. */
+    bool is_stalled;            /* This node leads, and its attempt has ended without a block. */
+    uint64_t unsafe_number;     /* The highest unsafe head of any possible sequencer. */
     uint64_t l1_timestamp;      /* The timestamp of the newest L1 head of any possible sequencer. */
     uint64_t current_l1;        /* The highest L1 block that any possible sequencer's derivation has reached. */
     uint64_t safe_number;       /* The highest safe head of any possible sequencer. */

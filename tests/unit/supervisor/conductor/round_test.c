@@ -35,6 +35,17 @@ static void the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_nex
     assert_int_equal(f->page.progress_deadline_ms, LATE_MS);
 }
 
+static void a_new_cluster_tries_only_the_voters_with_the_highest_head(void **state)
+{
+    (void)state;
+    f->consensus.head_valid = 0;
+    report_attempt(B, ATTEMPT_STALLED, 1);
+    report_of(B)->unsafe_head = fake_block(30);
+    report_of(C)->unsafe_head = fake_block(16);
+    (void)ms_until_transfer(0);
+    expect_target("b");
+}
+
 static void a_lesser_fault_does_not_cost_a_voter_its_turn(void **state)
 {
     (void)state;
@@ -645,6 +656,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TR(the_voter_that_has_not_tried_goes_next),
         TR(the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_next),
+        TR(a_new_cluster_tries_only_the_voters_with_the_highest_head),
         TR(a_lesser_fault_does_not_cost_a_voter_its_turn),
         TR(nor_the_attempt_that_it_was_chosen_for),
         TR(the_backoff_doubles_up_to_five_minutes),
