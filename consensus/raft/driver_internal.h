@@ -154,11 +154,13 @@ struct driver {
     /* ---- written only by elections.c ---- */
 
     struct {
-        uint64_t count;                /* How often this server has turned from follower to candidate. */
-        int last_state;                /* libraft's role after the previous step. */
-        uint64_t leader_contact_ms;    /* When the last AppendEntries or snapshot from the leader arrived. */
-        uint64_t leader_contact_term;  /* The last term in which a message from that term's leader arrived. */
-        uint64_t won_term;             /* The last term that this server has led. */
+        uint64_t count;               /* How often this server has turned from follower to candidate. */
+        int last_state;               /* libraft's role after the previous step. */
+        uint64_t leader_contact_ms;   /* When the last AppendEntries or snapshot from the leader arrived. */
+        uint64_t leader_contact_term; /* The last term in which a message from that term's leader arrived. */
+        uint64_t won_term;            /* The last term that this server has led. */
+        /* The last term in which a voter refused this candidate, and the last whose result it stopped waiting for. */
+        uint64_t refused_term, abandoned_term;
         uint64_t leaderless_ms;        /* Since when no leader has been known, or 0 while one is known. */
         bool has_suppressed_pre_votes; /* A pre-vote request was suppressed since a leader was last known. */
         bool campaigns_last;           /* This server stepped down, and no leader has been known since. */
@@ -398,6 +400,8 @@ void driver_note_pre_vote(struct driver *d, uint64_t candidate_id);
 /* If this server is a candidate, repeats its vote request to a peer that asks for a pre-vote for the same term. Such a
  * peer has not voted in that term, probably because it still followed the old leader when the first request arrived. */
 void driver_repeat_vote_request(struct driver *d, uint64_t peer_id, const struct wire_msg *request);
+/* Lets a candidate notice from a vote result or request that its election is over. */
+void driver_watch_election(struct driver *d, const struct wire_msg *m);
 /* Returns whether a pre-vote request or result must be dropped, because it would disturb an election in progress. */
 bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m);
 /* Records whether a received TimeoutNow belongs to a transfer whose target an operator chose. */

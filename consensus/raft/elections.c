@@ -150,7 +150,7 @@ static bool awaits_result(const struct driver *d)
 {
     const uint64_t term = raft_current_term(&d->raft);
     if (d->raft.state == RAFT_CANDIDATE)
-        return !d->raft.candidate_state.in_pre_vote;
+        return !d->raft.candidate_state.in_pre_vote && d->election.abandoned_term != term;
     return d->raft.state == RAFT_FOLLOWER && d->vote.term == term && d->election.leader_contact_term != term &&
            d->election.won_term != term;
 }
@@ -204,6 +204,21 @@ void driver_repeat_vote_request(struct driver *d, uint64_t peer_id, const struct
     m.request_vote.last_log_index = d->raft.last_stored;
     m.request_vote.last_log_term = driver_term_of(d, d->raft.last_stored);
     d->io.send(d->io.ctx, peer_id, &m);
+}
+
+/* libraft grants a pre-vote for a term in which it has already voted. Suppose that A and C reach only B, and that A
+ * wins each term but cannot commit. C is one term behind, so it gets B's pre-vote, and is refused the vote. If C then
+ * waited for the doubled timeout, A would win the next term meanwhile, forever. B's next pre-vote request shows that B
+ * is done with the term. */
+void driver_watch_election(struct driver *d, const struct wire_msg *m)
+{
+    const uint64_t term = raft_current_term(&d->raft);
+    if (d->raft.state != RAFT_CANDIDATE || !awaits_result(d))
+        return;
+    if (m->kind == WIRE_VOTE_RESULT && m->term == term && !m->vote_result.pre_vote && !m->vote_result.granted)
+        d->election.refused_term = term;
+    if (m->kind == WIRE_REQUEST_VOTE && m->request_vote.pre_vote && m->term > term && d->election.refused_term == term)
+        d->election.abandoned_term = term;
 }
 
 bool driver_disturbs_election(const struct driver *d, const struct wire_msg *m)

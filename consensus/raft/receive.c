@@ -288,6 +288,7 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
         wire_msg_clear(m);
         return 0;
     }
+    driver_watch_election(d, m);
     if (m->kind == WIRE_APPEND_RESULT && m->append_result.rejected > 0)
         note_rejection(d, p, m->append_result.rejected, m->append_result.last_log_index);
 

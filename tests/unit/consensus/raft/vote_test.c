@@ -135,10 +135,49 @@ static void a_sole_voter_takes_over_from_a_leader_that_has_exited(void **state)
     end(w);
 }
 
+static void answer_vote(struct world *w, uint64_t term, bool is_pre_vote, bool is_granted)
+{
+    const struct wire_msg result = {.kind = WIRE_VOTE_RESULT,
+                                    .term = term,
+                                    .version = 2,
+                                    .vote_result = {.granted = is_granted, .pre_vote = is_pre_vote}};
+    assert_int_equal(receive(w, 2, result), 0);
+}
+
+static uint64_t ms_until_campaign(struct world *w)
+{
+    uint64_t ms = 0;
+    for (w->sent_count = 0; count_sent(w, WIRE_REQUEST_VOTE, 2) == 0; ms += 10)
+        advance(w, 10);
+    return ms;
+}
+
+/* Server 2 has voted for another candidate in each term, and has too short a log to win itself. */
+static void a_refused_candidate_stops_waiting_once_a_voter_campaigns(void **state)
+{
+    (void)state;
+    struct world *w = start(3, 0);
+    (void)ms_until_campaign(w);
+    for (uint64_t term = 2; term <= 6; term++) {
+        answer_vote(w, term, true, true);
+        answer_vote(w, term, false, false);
+        assert_int_equal(w->saved_term, term);
+        if (term == 6) {
+            advance(w, 10);
+            assert_int_equal(receive(w, 2, vote(7, 2, 0, 0, true)), 0);
+        }
+        const uint64_t ms = ms_until_campaign(w);
+        assert_true(term != 5 || ms > UINT64_C(4) * ET);
+        assert_true(term != 6 || ms <= UINT64_C(2) * ET);
+    }
+    end(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_vote_is_saved_and_given_once),
+        cmocka_unit_test(a_refused_candidate_stops_waiting_once_a_voter_campaigns),
         cmocka_unit_test(a_non_voter_saves_its_vote_in_a_known_term),
         cmocka_unit_test(a_follower_that_becomes_the_sole_voter_leads_in_a_new_term),
         cmocka_unit_test(a_non_voter_does_not_vote_while_it_installs_a_snapshot),
