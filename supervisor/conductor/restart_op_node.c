@@ -42,6 +42,7 @@ static void restart_for_discarded(struct conductor *c)
     if (restart.why == NULL)
         return;
     c->restart_from_round = c->facts.round.number + 1;
+    attempt_note_own_restart(&c->attempt);
     kill_node(c, &restart);
 }
 

@@ -1,5 +1,6 @@
 #include "supervisor/conductor/decide/attempt.h"
 
+#include "shared/base/min_max.h"
 #include "supervisor/conductor/decide/round.h"
 
 #define PACE_BLOCKS 10
@@ -138,6 +139,11 @@ void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attem
 void attempt_note_repair(struct attempt *t)
 {
     t->has_pending_repair = true;
+}
+
+void attempt_note_own_restart(struct attempt *t)
+{
+    t->repair_backoff_ms = max_u64(t->repair_backoff_ms, LIMIT_BACKOFF_FIRST_MS);
 }
 
 void attempt_note_operator_repair(struct attempt *t)

@@ -62,6 +62,9 @@ bool attempt_note_leading(struct attempt *t);
 void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result);
 /* Notes that op-node has restarted, or that a failing health check passes again. */
 void attempt_note_repair(struct attempt *t);
+/* Notes that the conductor restarts op-node because its attempt has failed. That earns another attempt, but not before
+ * the voters that have had none. */
+void attempt_note_own_restart(struct attempt *t);
 /* Notes that an operator may have repaired this node in a way that no health check shows. No backoff applies. */
 void attempt_note_operator_repair(struct attempt *t);
 /* Notes that consensus has discarded blocks or adopted a head, which may have removed the cause of a stall. */

@@ -32,6 +32,7 @@ struct survey {
     enum attempt_result leader_result;
     unsigned results, follower_results; /* The result_bit()s that all members report, and all but the leader. */
     bool has_repaired_voter;
+    bool has_miss; /* A follower with a peer has needed a replay for the leader's last block. */
 };
 
 /* A leader with an earlier release reports no attempt. It counts as having failed, so that the backoff runs. */
@@ -42,11 +43,20 @@ static enum attempt_result infer_leader_result(const struct msg_status_report *r
     return r->rank_inputs.is_behind != 0 ? ATTEMPT_SLOW : ATTEMPT_STALLED;
 }
 
+static bool has_any_miss(const struct known_cluster *k)
+{
+    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
+        if (s->report_age_ms <= LIMIT_REPORT_AGE_MS && s->report.attempt.misses != 0 &&
+            s->report.attempt.has_no_peers == 0 && strcmp(s->id, k->last.leader_id) != 0)
+            return true;
+    return false;
+}
+
 static struct survey take_survey(const struct facts *f, enum attempt_result own)
 {
     const struct known_cluster *k = &f->cluster;
     const uint32_t unreachable = rank_unreachable_members(k);
-    struct survey survey = {.results = result_bit(own)};
+    struct survey survey = {.results = result_bit(own), .has_miss = has_any_miss(k)};
 
     if (cluster_is_led_here(k)) {
         survey.leader = cluster_find_member(k, k->self_id);
@@ -87,7 +97,8 @@ static bool is_cured(const struct survey *survey)
     if (leader->attempt.first_sign != ATTEMPT_NONE || leader->failover.gossip == GOSSIP_MISSING ||
         leader->rank_inputs.is_behind != 0)
         return false;
-    if ((results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 && leader->failover.gossip != GOSSIP_RECEIVED)
+    const bool needs_receipt = (results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 || survey->has_miss;
+    if (needs_receipt && leader->failover.gossip != GOSSIP_RECEIVED)
         return false;
     return (results & result_bit(ATTEMPT_SLOW)) == 0 || !has_stale_head(leader);
 }

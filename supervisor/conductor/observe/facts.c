@@ -153,6 +153,8 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
     watch_imports(f);
     watch_objections(f);
     gossip_update_verdict(&f->gossip, &f->cluster, f->timing.intervals.block_ms);
+    if (cluster_is_led_here(&f->cluster) && f->gossip.state == GOSSIP_RECEIVED)
+        progress_note_published(&f->progress);
     clock_check_on_page(&f->clock, &f->cluster, f->wall_ms, f->now_ns);
     facts_update_position(f);
 }

@@ -24,7 +24,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (page->term != p->term) {
         p->term = page->term;
         p->age_s = p->best_timestamp_s = p->pace_number = 0;
-        p->slow_blocks = p->on_time_blocks = 0;
+        p->on_time_commits = p->slow_blocks = p->on_time_blocks = 0;
     }
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
         return;
@@ -37,7 +37,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     bool is_block =
         page->head.number > p->head.number || (page->head.number == p->head.number && page->commits_total > p->commits);
     if (!is_block || p->moved_ns > p->block_ns + late_ns)
-        p->on_time_blocks = 0;
+        p->on_time_commits = p->on_time_blocks = 0;
     if (is_block) {
         const uint64_t new_blocks = max_u64(page->head.number - p->head.number, 1);
         /* The count of consecutive slow blocks restarts if the new block was not slow, or if the consensus head has
@@ -49,14 +49,20 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
-        /* A leader that catches up commits many blocks between two reads of the page. An adoption is no such series. */
-        const uint64_t in_a_row = max_u64(min_u64(new_blocks, saturating_sub(page->commits_total, p->commits)), 1);
-        p->on_time_blocks = (unsigned)min_u64(p->on_time_blocks + in_a_row, LIMIT_BLOCKS_IN_A_ROW);
+        if (p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW)
+            p->on_time_blocks++;
+        p->on_time_commits += min_u64(new_blocks, saturating_sub(page->commits_total, p->commits));
     }
     if (p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW)
         p->steady_ns = p->block_ns;
     p->head = page->head;
     p->commits = page->commits_total;
+}
+
+void progress_note_published(struct progress *p)
+{
+    if (p->on_time_commits >= LIMIT_BLOCKS_IN_A_ROW)
+        p->steady_ns = p->block_ns;
 }
 
 void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)

@@ -21,6 +21,9 @@ struct progress {
     /* The length of the current series of blocks without a stall, up to LIMIT_BLOCKS_IN_A_ROW. A late block begins a
      * new series. */
     unsigned on_time_blocks;
+    /* This leader's commits in that series. Unlike above, each block of a burst between two reads of the page counts.
+     */
+    uint64_t on_time_commits;
     uint64_t steady_ns;                  /* When a block was last committed with on_time_blocks at its maximum. */
     uint64_t failed_commits, failed_ns;  /* The number of this node's failed commits, and the time of the last. */
     uint64_t own_commits, own_commit_ns; /* The number of this node's successful commits, and the time of the last. */
@@ -51,6 +54,9 @@ uint64_t progress_note_timestamp(struct progress *p, uint64_t timestamp, uint64_
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
 /* Returns whether this leader's head is stale and is not catching up. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
+/* Notes that a follower receives this leader's blocks. Only then is a burst enough to set steady_ns: a leader with a
+ * failed signer would otherwise end the round before anybody could notice. */
+void progress_note_published(struct progress *p);
 /* Returns whether this leader's head is stale, and its last block has clearly increased the lag. */
 bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns);
 /* Returns the average time between blocks since the chain began to fall behind. */

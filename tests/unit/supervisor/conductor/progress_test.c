@@ -56,16 +56,19 @@ static void test_the_page_says_when_unless_that_is_in_the_future(void **state)
     assert_int_equal(p.block_ns, 6 * S);
 }
 
-static void test_each_commit_of_a_burst_counts_but_an_adoption_only_once(void **state)
+static void test_a_burst_is_steady_once_it_is_published(void **state)
 {
     struct page_consensus own = {.head_valid = 1, .head.number = 10};
     struct progress p = {0};
     (void)state;
     progress_on_page(&p, &own, LATE, S);
-    assert_int_equal(p.on_time_blocks, 1);
-    own.head.number += 4;
-    own.commits_total += 4;
+    progress_note_published(&p);
+    assert_int_equal(p.steady_ns, 0);
+    own.head.number += 5;
+    own.commits_total += 5;
     progress_on_page(&p, &own, LATE, 2 * S);
+    assert_int_equal(p.steady_ns, 0);
+    progress_note_published(&p);
     assert_int_equal(p.steady_ns, 2 * S);
 }
 
@@ -144,7 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rows_of_blocks),
         cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
-        cmocka_unit_test(test_each_commit_of_a_burst_counts_but_an_adoption_only_once),
+        cmocka_unit_test(test_a_burst_is_steady_once_it_is_published),
         cmocka_unit_test(test_a_stale_head_must_catch_up),
         cmocka_unit_test(test_the_pace_covers_the_blocks_since_the_chain_fell_behind),
         cmocka_unit_test(test_lost_time_needs_no_wall_clock),

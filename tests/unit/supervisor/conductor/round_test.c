@@ -395,6 +395,19 @@ static void five_blocks_do_not_help_until_one_is_received(void **state)
     assert_int_equal(f->record.attempt.round.number, number + 1);
 }
 
+static void nor_while_a_follower_has_missed_one(void **state)
+{
+    (void)state;
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    report_of(C)->attempt.misses = 1;
+    build_blocks(8, 1000);
+    assert_int_equal(f->record.attempt.round.number, number);
+    report_of(C)->attempt.misses = 0;
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.attempt.round.number, number + 1);
+}
+
 static void later_attempts_have_6_s_to_publish(void **state)
 {
     (void)state;
@@ -683,6 +696,7 @@ int main(void)
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
+        TR(nor_while_a_follower_has_missed_one),
         TR(later_attempts_have_6_s_to_publish),
         TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
         TR(in_the_second_round_a_first_block_has_twice_the_deadline),
