@@ -9,6 +9,8 @@
 /* Longer than the 30 s after which a suspicion ends or a slow criterion causes a transfer. */
 #define LASTING_MS 40000
 #define UNPUBLISHED_BACKOFF_MS 30000
+#define GOSSIP_AGE_MS 60000
+#define TOO_OLD_BACKOFF_MS 90000
 #define LONGEST_BACKOFF_MS 300000
 /* The limit of 5 s, plus the fraction of a second that a timestamp omits. */
 #define AHEAD_MAX_MS 6000
@@ -75,6 +77,16 @@ void scenario_heavy_block(struct world *w)
     faults_end(w, false);
 }
 
+/* Rounds are five minutes apart while gossip takes the blocks. Afterwards the backoff doubles from 90 s. */
+static uint64_t count_slow_rounds(const struct world *w, uint64_t for_ms)
+{
+    const bool is_too_old = w->blocks[w->chain_head].slot_ms + GOSSIP_AGE_MS < world_true_ms(w);
+    uint64_t rounds = 1, backoff_ms = is_too_old ? TOO_OLD_BACKOFF_MS : LONGEST_BACKOFF_MS;
+    for (uint64_t at_ms = backoff_ms; at_ms <= for_ms; at_ms += backoff_ms, rounds++)
+        backoff_ms = earlier(2 * backoff_ms, LONGEST_BACKOFF_MS);
+    return rounds;
+}
+
 /* After the first heavy block, the cluster must do as well as one with failover disabled. */
 void scenario_shared_slowdown(struct world *w)
 {
@@ -86,9 +98,9 @@ void scenario_shared_slowdown(struct world *w)
     uint64_t leaders = begin_measuring(w), acked = w->acked_count;
     w->playing = period == 1 ? "all blocks are heavy" : "every tenth block is heavy";
     run_ms(w, for_ms);
-    /* If the head keeps falling behind, each sequencer may try once in five minutes whether another one is faster. */
+    /* If the head keeps falling behind, each sequencer may try once in each round whether another one is faster. */
     const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
-    const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * (1 + for_ms / LONGEST_BACKOFF_MS) : 0;
+    const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * count_slow_rounds(w, for_ms) : 0;
     /* If an import ends during the transfer, the successor commits at once, exactly as after a hang. The deadline must
      * not grow after a hang, so the next heavy block may miss it too. */
     expect_transfers(w, leaders, attempts + w->truth.deadline.apparent_hangs - hangs);
