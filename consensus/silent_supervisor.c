@@ -61,9 +61,10 @@ static bool has_any_follower_timely_blocks(const struct core *core, uint64_t now
 }
 
 /* Returns whether the voter is fully eligible, and shows that users get no timely blocks from this leader, whose status
- * report is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing. They
- * only stop confirming it. */
-static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t silent_ms, uint64_t now_ms)
+ * report `own` is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing.
+ * They only stop confirming it. */
+static bool lacks_timely_blocks(const struct core *core, uint64_t id, const struct msg_status_report *own,
+                                uint64_t silent_ms, uint64_t now_ms)
 {
     struct msg_status_report report;
     uint64_t age_ms;
@@ -72,8 +73,10 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, uint64_t s
         return false;
     if (report.attempt.objection_term != 0)
         return true;
+    /* A voter that was behind even before the silence has a fault of its own. */
+    const bool has_become_stale = has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;
     const bool is_unconfirmed =
-        has_stale_head(&report) || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
+        has_become_stale || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
     return is_unconfirmed && !has_any_follower_timely_blocks(core, now_ms);
 }
 
@@ -91,7 +94,7 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless a
      * ready voter does not get those blocks. */
     const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
-    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, age_ms, now_ms)))
+    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, &own, age_ms, now_ms)))
         return;
     /* No transfer can succeed while the last entry does not reach the target. */
     if (driver_is_replication_overdue(core->driver, now_ms, target_id)) {

@@ -26,19 +26,18 @@ static bool is_wedged_unnoticed(const struct host *h)
 }
 
 /* In follow mode, only a restart takes op-node off orphaned blocks if its sequencer notices nothing, and doctor asks
- * for one (leader_forked). Elsewhere another sequencer takes over, but the healed one may be the only one. */
-static bool leads_on_orphaned_blocks(struct host *h)
+ * for one (on_discarded_blocks). Elsewhere another sequencer takes over, but the healed one may be the only one. */
+static bool stays_on_orphaned_blocks(struct host *h)
 {
     struct world *w = h->world;
     return h == w->liveness.healed && !h->managed && h->opnode.up && h->opnode.follows_source &&
-           h->cons_page.body.head_position == POSITION_ON_DISCARDED && !block_is_good(w, h->opnode.head) &&
-           world_find_leader(w) == h;
+           h->cons_page.body.head_position == POSITION_ON_DISCARDED && !block_is_good(w, h->opnode.head);
 }
 
 bool operator_restart_client(struct host *h)
 {
     struct world *w = h->world;
-    if (!is_asked_for(h) && !is_wedged_unnoticed(h) && !leads_on_orphaned_blocks(h)) {
+    if (!is_asked_for(h) && !is_wedged_unnoticed(h) && !stays_on_orphaned_blocks(h)) {
         h->trouble_ms = 0;
         return false;
     }

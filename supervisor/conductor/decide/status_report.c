@@ -32,6 +32,17 @@ static bool has_objection(const struct facts *f)
            f->position.kind == POSITION_BELOW_ORPHANED;
 }
 
+/* An op-node that crashes just after each start looks ready and newly repaired for a moment. It must not go before a
+ * voter that works. */
+static enum visible_repair find_reported_repair(const struct situation *s, const struct assessment *a)
+{
+    const uint64_t now_ns = s->facts->now_ns;
+    const enum visible_repair repair = attempt_repair_of(s->attempt, now_ns);
+    const bool is_just_ready =
+        a->health.eligibility == ELIGIBILITY_FULL && now_ns < s->attempt->ready_ns + LIMIT_RESPONSE_MS * MS_NS;
+    return repair == VISIBLE_REPAIR_FIRST && is_just_ready ? VISIBLE_REPAIR_REPEATED : repair;
+}
+
 static void fill_rank_inputs(const struct situation *s, const struct assessment *a, struct msg_status_report *r)
 {
     const struct facts *f = s->facts;
@@ -41,7 +52,7 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .pace_ms = s->attempt->pace_ms,
         .result = attempt_result_of(s->attempt, f),
         .eligibility = a->without_hold_down,
-        .repair = attempt_repair_of(s->attempt, f->now_ns),
+        .repair = find_reported_repair(s, a),
         .first_sign = a->first_sign,
         .misses = s->sequencer.misses,
         .has_no_peers = assessment_has(a, COND(NO_PEERS)),

@@ -167,6 +167,10 @@ static void test_a_sequencer_that_goes_on(void **state)
     f.statuses[0].age_ms = 3000;
     f.statuses[2].record.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     assert_int_equal(find_target(NOW), 3);
+    f.statuses[0].record.unsafe_head.number = 10;
+    assert_int_equal(find_target(NOW), 0);
+    f.statuses[2].record.unsafe_head.number = 9;
+    assert_int_equal(find_target(NOW), 3);
     f.statuses[1].record.failover.gossip = GOSSIP_RECEIVED;
     assert_int_equal(find_target(NOW), 0);
 }

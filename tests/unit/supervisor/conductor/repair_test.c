@@ -20,6 +20,8 @@ static void expect_repair_at_next_check(void)
     fake_run_ms(f, 500);
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
     stay(500, 16, NODE_NO);
+    assert_int_not_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+    stay(1250, 16, NODE_NO);
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
 }
 

@@ -124,7 +124,9 @@ static void a_repair_goes_first_only_while_it_is_recent(void **state)
     (void)state;
     fake_leadership(f, 2, false, "b");
     fake_admin(f, 7, ADMIN_RESUME, "");
-    stay(14000, 16, NODE_NO);
+    stay(500, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
+    stay(13500, 16, NODE_NO);
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
     stay(2000, 16, NODE_NO);
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_EARLIER);
