@@ -185,7 +185,9 @@ void scenario_all_signers_fail(struct world *w)
 void scenario_follower_without_gossip(struct world *w)
 {
     struct host *leader = expect_calm(w), *follower = scenarios_find_other_sequencer(w, leader);
-    if (follower == NULL)
+    /* A node with a slow clock may drop a correct leader's gossip, so it could not show that the follower's trial
+     * fails. */
+    if (follower == NULL || (leader->clock_ms < 0 && truth_count_sequencers(w) == 2))
         return;
     uint64_t leaders = begin_measuring(w);
     faults_hit(follower, HOST_RECEIVES_NO_GOSSIP, NEVER);

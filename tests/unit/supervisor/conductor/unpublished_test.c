@@ -1,0 +1,262 @@
+/* Failover from a leader whose blocks reach no follower over P2P. three_voters.h describes the cluster. */
+#include "three_voters.h"
+
+#include "shared/proto/wait_reason.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+static void miss_gossip(void)
+{
+    report_gossip(B, GOSSIP_MISSING);
+    report_gossip(C, GOSSIP_MISSING);
+}
+
+static void the_first_leader_returns_if_nobody_publishes(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 0);
+    miss_gossip();
+    assert_int_equal(ms_until_transfer(1000), 1000);
+    expect_target("c");
+}
+
+static void the_first_leader_stays_for_30_s(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
+    miss_gossip();
+    assert_in_range(ms_until_transfer(1000), 30000, 32000);
+    expect_target("b");
+}
+
+static void a_repaired_voter_does_not_wait_for_five_missed_blocks(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.misses = 2;
+    build_blocks(20, 1000);
+    assert_false(is_transferring());
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(1000), 6000, 8000);
+    expect_target("c");
+}
+
+static void but_a_single_replay_proves_nothing(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.misses = 1;
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+}
+
+static void five_blocks_do_not_help_until_one_is_received(void **state)
+{
+    (void)state;
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    build_blocks(20, 1000);
+    assert_int_equal(f->record.attempt.round.number, number);
+    report_gossip(A, GOSSIP_RECEIVED);
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.attempt.round.number, number + 1);
+}
+
+static void nor_while_a_follower_has_missed_one(void **state)
+{
+    (void)state;
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    report_of(C)->attempt.misses = 1;
+    build_blocks(8, 1000);
+    assert_int_equal(f->record.attempt.round.number, number);
+    report_of(C)->attempt.misses = 0;
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.attempt.round.number, number + 1);
+}
+
+static void later_attempts_have_6_s_to_publish(void **state)
+{
+    (void)state;
+    follow_b();
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    lead_again();
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.misses = 2;
+    assert_in_range(ms_until_transfer(1000), 6000, 7000);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
+    expect_target("c");
+}
+
+static void a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_MISSING);
+    build_with_clocks(8, 20000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+    report_gossip(B, GOSSIP_RECEIVED);
+    report_of(B)->unsafe_head = f->consensus.head;
+    report_gossip(C, GOSSIP_MISSING);
+    build_with_clocks(8, 20000);
+    fake_expect_none(f, MSG_NODE_CMD);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
+static void in_the_second_round_a_first_block_has_twice_the_deadline(void **state)
+{
+    (void)state;
+    follow_b();
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = 30000;
+    lead_again();
+    assert_in_range(ms_until_transfer(0), 2 * LATE_MS, 2 * LATE_MS + 250);
+}
+
+static void from_the_third_round_a_slow_first_block_may_finish(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = 60000;
+    f->consensus.term = 3;
+    fake_publish(f);
+    fake_leadership(f, 3, true, "a");
+    assert_in_range(ms_until_transfer(0), 30000, 31000);
+}
+
+static void the_alert_lasts_through_the_attempts_of_later_rounds(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = 30000;
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
+}
+
+static void one_follower_gets_one_trial_until_it_is_repaired(void **state)
+{
+    (void)state;
+    f->consensus.servers[C].report_age_ms = UINT64_MAX;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_gossip(B, GOSSIP_MISSING);
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+    report_attempt(B, ATTEMPT_NONE, 2);
+    assert_int_equal(ms_until_transfer(1000), 1000);
+}
+
+static void a_voter_without_peers_is_never_tried(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.has_no_peers = 1;
+    report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    miss_gossip();
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
+}
+
+static void a_leader_without_peers_has_failed_unless_all_have_none(void **state)
+{
+    (void)state;
+    f->more.failing = report_of(B)->rank_inputs.failing = report_of(C)->rank_inputs.failing = HEALTH_BIT(HEALTH_PEERS);
+    f->more.peer_count = 0;
+    report_of(B)->attempt.has_no_peers = report_of(C)->attempt.has_no_peers = 1;
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
+    report_of(C)->attempt.has_no_peers = 0;
+    assert_in_range(ms_until_transfer(1000), 2000, 3000);
+    expect_target("c");
+}
+
+static void it_waits_to_see_whether_a_restarted_voter_becomes_its_peer(void **state)
+{
+    (void)state;
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    f->more.peer_count = 0;
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    build_blocks(5, 1000);
+    report_of(B)->attempt.eligibility = ELIGIBILITY_FULL;
+    report_of(B)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(1000), 2000, 3000);
+    expect_target("b");
+}
+
+static void so_has_one_that_keeps_losing_them(void **state)
+{
+    (void)state;
+    f->more.peer_count = 0;
+    for (unsigned i = 0; i < 4; i++) {
+        assert_false(is_transferring());
+        f->more.failing = i % 3 == 0 ? HEALTH_BIT(HEALTH_PEERS) : 0;
+        build_blocks(1, 1000);
+    }
+    assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
+}
+
+static void a_member_that_shares_an_op_node_does_not_clear_the_leader(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_MISSING);
+    report_gossip(C, GOSSIP_RECEIVED);
+    report_of(C)->unsafe_head.number = UINT32_MAX;
+    build_blocks(10, 1000);
+    assert_false(is_transferring());
+    report_of(C)->reason = READY_SHARED_NODE;
+    assert_int_equal(ms_until_transfer(1000), 1000);
+}
+
+static void nor_does_one_that_does_not_know_it(void **state)
+{
+    (void)state;
+    miss_gossip();
+    report_gossip(C, GOSSIP_RECEIVED);
+    report_of(C)->unsafe_head = fake_block(100);
+    build_blocks(10, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+    report_of(B)->facts.node_id = report_of(C)->facts.node_id = 77;
+    build_blocks(2, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+}
+
+static void followers_with_too_few_peers_still_count(void **state)
+{
+    (void)state;
+    report_of(B)->rank_inputs.failing = report_of(C)->rank_inputs.failing = HEALTH_BIT(HEALTH_PEERS);
+    miss_gossip();
+    assert_int_equal(ms_until_transfer(1000), 1000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TR(the_first_leader_returns_if_nobody_publishes),
+        TR(the_first_leader_stays_for_30_s),
+        TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
+        TR(but_a_single_replay_proves_nothing),
+        TR(five_blocks_do_not_help_until_one_is_received),
+        TR(nor_while_a_follower_has_missed_one),
+        TR(later_attempts_have_6_s_to_publish),
+        TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
+        TR(in_the_second_round_a_first_block_has_twice_the_deadline),
+        TR(from_the_third_round_a_slow_first_block_may_finish),
+        TR(the_alert_lasts_through_the_attempts_of_later_rounds),
+        TR(one_follower_gets_one_trial_until_it_is_repaired),
+        TR(a_voter_without_peers_is_never_tried),
+        TR(a_leader_without_peers_has_failed_unless_all_have_none),
+        TR(it_waits_to_see_whether_a_restarted_voter_becomes_its_peer),
+        TR(so_has_one_that_keeps_losing_them),
+        TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
+        TR(nor_does_one_that_does_not_know_it),
+        TR(followers_with_too_few_peers_still_count),
+    };
+    return cmocka_run_group_tests_name("unpublished", tests, NULL, NULL);
+}
