@@ -402,6 +402,7 @@ def orders_need_their_level(s):
     for n in s.c.nodes:
         n.call("conductor_pause")
         s.wait_seen(n, "paused")
+    time.sleep(1)  # The status shows a pause at once, but the leader's supervisor reads it only a few times a second.
     since_ms, follower = wall_ms(), s.others(lead)[0]
     follower.stop()
     s.start(follower)
