@@ -42,11 +42,6 @@ static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
     return best_id;
 }
 
-static bool has_stale_head(const struct msg_status_report *report)
-{
-    return (report->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
-}
-
 static bool has_any_follower_timely_blocks(const struct core *core, uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
@@ -54,7 +49,8 @@ static bool has_any_follower_timely_blocks(const struct core *core, uint64_t now
         struct msg_status_report report;
         uint64_t age_ms;
         if (peers_get_status_report(core->peers, m->members[i].id, now_ms, &report, &age_ms) &&
-            age_ms < LIMIT_REPORT_AGE_MS && report.failover.gossip == GOSSIP_RECEIVED && !has_stale_head(&report))
+            age_ms < LIMIT_REPORT_AGE_MS && report.failover.gossip == GOSSIP_RECEIVED &&
+            !status_report_has_stale_head(&report))
             return true;
     }
     return false;
@@ -73,8 +69,11 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, const stru
         return false;
     if (report.attempt.objection_term != 0)
         return true;
+    if (report.attempt.has_no_peers != 0) /* It would publish nothing itself. */
+        return false;
     /* A voter that was behind even before the silence has a fault of its own. */
-    const bool has_become_stale = has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;
+    const bool has_become_stale =
+        status_report_has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;
     const bool is_unconfirmed =
         has_become_stale || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
     return is_unconfirmed && !has_any_follower_timely_blocks(core, now_ms);

@@ -31,8 +31,8 @@ void doctor_check_publishing(struct doctor_report *r, const struct conductor_sta
         doctor_add(r, DOCTOR_ERROR, FINDING_BLOCKS_NOT_PUBLISHED,
                    "check the signer, the sequencer key and the peers of its op-node. Each other sequencer gets an "
                    "attempt, so if this persists, look for a shared cause. If only one follower can tell, check its "
-                   "peers too. It "
-                   "gets a single attempt, so after a repair, restart its op-node or run conductorctl transfer NAME",
+                   "peers too. It gets a single attempt, so after a repair, restart its op-node or run conductorctl "
+                   "transfer NAME",
                    "%s commits blocks, but they are not published. No follower receives them by gossip, so its signer "
                    "or the P2P network has probably failed",
                    leader->id);

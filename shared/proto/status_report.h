@@ -7,6 +7,7 @@
 #include "shared/proto/attempt_report.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/failover_report.h"
+#include "shared/proto/health_reason.h"
 #include "shared/proto/incident_report.h"
 #include "shared/proto/orders.h"
 #include "shared/proto/ready_reason.h"
@@ -98,6 +99,11 @@ static inline enum pause_state status_report_pause_state(const struct msg_status
     if (r->reason == READY_STOPPED || r->reason == READY_WITNESS)
         return PAUSE_STATE_INACTIVE;
     return PAUSE_STATE_RESUMED;
+}
+
+static inline bool status_report_has_stale_head(const struct msg_status_report *r)
+{
+    return (r->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
 }
 
 /* Returns whether L1 proves the sender's clock slow: its op-node has an L1 block from well after the time on that

@@ -32,7 +32,7 @@ struct survey {
     enum attempt_result leader_result;
     unsigned results, follower_results; /* The result_bit()s that all members report, and all but the leader. */
     bool has_repaired_voter;
-    bool has_miss; /* A follower with a peer has needed a replay for the leader's last block. */
+    bool has_miss; /* A follower has missed the leader's last block, although it could receive it. */
 };
 
 /* A leader with an earlier release reports no attempt. It counts as having failed, so that the backoff runs. */
@@ -43,20 +43,11 @@ static enum attempt_result infer_leader_result(const struct msg_status_report *r
     return r->rank_inputs.is_behind != 0 ? ATTEMPT_SLOW : ATTEMPT_STALLED;
 }
 
-static bool has_any_miss(const struct known_cluster *k)
-{
-    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
-        if (s->report_age_ms <= LIMIT_REPORT_AGE_MS && s->report.attempt.misses != 0 &&
-            s->report.attempt.has_no_peers == 0 && strcmp(s->id, k->last.leader_id) != 0)
-            return true;
-    return false;
-}
-
 static struct survey take_survey(const struct facts *f, enum attempt_result own)
 {
     const struct known_cluster *k = &f->cluster;
     const uint32_t unreachable = rank_unreachable_members(k);
-    struct survey survey = {.results = result_bit(own), .has_miss = has_any_miss(k)};
+    struct survey survey = {.results = result_bit(own), .has_miss = gossip_has_any_miss(k)};
 
     if (cluster_is_led_here(k)) {
         survey.leader = cluster_find_member(k, k->self_id);
@@ -80,11 +71,6 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
     return survey;
 }
 
-static bool has_stale_head(const struct msg_status_report *r)
-{
-    return (r->rank_inputs.failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
-}
-
 /* Returns whether a leader that has committed enough consecutive blocks in time has also cured what the earlier
  * attempts failed on. Those blocks alone do not show that, because followers need about as many to notice that nothing
  * is published, and a slow leader can have a few fast ones. If all nodes share such a fault, each attempt would then
@@ -100,7 +86,7 @@ static bool is_cured(const struct survey *survey)
     const bool needs_receipt = (results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 || survey->has_miss;
     if (needs_receipt && leader->failover.gossip != GOSSIP_RECEIVED)
         return false;
-    return (results & result_bit(ATTEMPT_SLOW)) == 0 || !has_stale_head(leader);
+    return (results & result_bit(ATTEMPT_SLOW)) == 0 || !status_report_has_stale_head(leader);
 }
 
 /* Returns whether the round rests on the word of a single follower that has had its attempt. Suppose that only B's P2P
@@ -156,7 +142,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     if (has_steady_block && survey.leader != NULL && is_cured(&survey)) {
         const struct msg_status_report *leader = &survey.leader->report;
         step.outcome = ROUND_HELPED;
-        step.is_confirmed = leader->failover.gossip == GOSSIP_RECEIVED && !has_stale_head(leader);
+        step.is_confirmed = leader->failover.gossip == GOSSIP_RECEIVED && !status_report_has_stale_head(leader);
         if (r->is_under_way || f->round.last_backoff_ms != 0 || f->round.repaired_leaders != 0)
             step.next = (struct round_id){.number = f->round.number + 1};
         return step;

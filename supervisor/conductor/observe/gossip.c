@@ -117,14 +117,27 @@ static bool drops_gossip(const struct known_cluster *k, const struct msg_status_
            !status_report_has_slow_clock(&cluster_member_or_blank(k, k->last.leader_id)->report);
 }
 
+static bool could_receive(const struct known_cluster *k, const struct page_server *s)
+{
+    return s->report_age_ms <= LIMIT_REPORT_AGE_MS && strcmp(s->id, k->last.leader_id) != 0 &&
+           !has_no_peers(&s->report) && !drops_gossip(k, &s->report);
+}
+
 unsigned gossip_count_missing(const struct known_cluster *k)
 {
     unsigned count = 0;
     for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
-        if (s->report_age_ms <= LIMIT_REPORT_AGE_MS && strcmp(s->id, k->last.leader_id) != 0 &&
-            s->report.failover.gossip == GOSSIP_MISSING && !has_no_peers(&s->report) && !drops_gossip(k, &s->report))
+        if (s->report.failover.gossip == GOSSIP_MISSING && could_receive(k, s))
             count++;
     return count;
+}
+
+bool gossip_has_any_miss(const struct known_cluster *k)
+{
+    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
+        if (s->report.attempt.misses != 0 && could_receive(k, s))
+            return true;
+    return false;
 }
 
 /* Two members that share an op-node take each other's replays for gossip. They do not know that if they are cut off

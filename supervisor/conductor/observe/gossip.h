@@ -58,5 +58,7 @@ struct gossip_verdict {
 void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms);
 /* Returns how many followers, including this node, miss the leader's blocks although they could receive them. */
 unsigned gossip_count_missing(const struct known_cluster *k);
+/* Returns whether such a follower has missed at least the last block. */
+bool gossip_has_any_miss(const struct known_cluster *k);
 
 #endif

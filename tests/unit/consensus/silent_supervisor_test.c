@@ -161,6 +161,9 @@ static void test_a_sequencer_that_goes_on(void **state)
     f.statuses[2].record.failover.gossip = GOSSIP_UNKNOWN;
     assert_int_equal(find_target(NOW), 0);
     f.statuses[0].age_ms = 13000;
+    f.statuses[2].record.attempt.has_no_peers = 1;
+    assert_int_equal(find_target(NOW), 0);
+    f.statuses[2].record.attempt.has_no_peers = 0;
     assert_int_equal(find_target(NOW), 3);
     f.statuses[2].record.failover.gossip = GOSSIP_RECEIVED;
     assert_int_equal(find_target(NOW), 0);

@@ -81,6 +81,16 @@ static void nor_while_a_follower_has_missed_one(void **state)
     assert_int_equal(f->record.attempt.round.number, number + 1);
 }
 
+static void unless_its_slow_clock_explains_that(void **state)
+{
+    (void)state;
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(C, ATTEMPT_STALLED, 2);
+    report_of(B)->attempt.misses = 1;
+    build_with_clocks(8, 20000);
+    assert_true(f->record.attempt.round.number > number);
+}
+
 static void later_attempts_have_6_s_to_publish(void **state)
 {
     (void)state;
@@ -244,6 +254,7 @@ int main(void)
         TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
         TR(nor_while_a_follower_has_missed_one),
+        TR(unless_its_slow_clock_explains_that),
         TR(later_attempts_have_6_s_to_publish),
         TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
         TR(in_the_second_round_a_first_block_has_twice_the_deadline),
