@@ -50,8 +50,11 @@ void client_watch_note_status(struct client_watch *w, const struct node_status *
     const bool has_head = !node_status_is_blank(s);
     if (has_head && w->blank_ns != 0)
         r->needs_from = 0;
+    /* An unmanaged op-node can restart between two health checks. A reset would have kept its finalized head. */
     if (has_head)
         w->has_had_head = true;
+    else if (r->kind == CLIENT_OP_NODE && !hash_is_known(s->finalized_head.hash))
+        client_watch_note_possible_restart(w);
     if (w->has_had_head)
         w->blank_ns = 0;
     else if (w->blank_ns == 0)

@@ -6,18 +6,38 @@
 
 #define THEN (5000 * MS_NS)
 
-static const struct node_status BLANK;
+static const struct node_status BLANK, RESETTING = {.finalized_head = {60, {1}}};
 
 static struct node_status at(uint64_t number)
 {
     return (struct node_status){.unsafe_head = {number, {1}}, .unsafe_timestamp = 1};
 }
 
-static uint64_t needs_after(struct client_watch *w, struct client_report *r, uint64_t ms)
+static uint64_t needs_with(const struct node_status *s, struct client_watch *w, struct client_report *r, uint64_t ms)
 {
-    client_watch_note_status(w, &BLANK, THEN + ms * MS_NS, r);
+    client_watch_note_status(w, s, THEN + ms * MS_NS, r);
     client_watch_note_el(w, 70, false, THEN + ms * MS_NS, r);
     return r->needs_from;
+}
+
+static uint64_t needs_after(struct client_watch *w, struct client_report *r, uint64_t ms)
+{
+    return needs_with(&BLANK, w, r, ms);
+}
+
+static void test_a_restart_between_two_checks_is_no_reset(void **state)
+{
+    const struct node_status head = at(71);
+    struct client_watch w = {0};
+    struct client_report r = {.kind = CLIENT_OP_NODE};
+    (void)state;
+    assert_int_equal(needs_with(&head, &w, &r, 0), 0);
+    assert_int_equal(needs_after(&w, &r, 1000), 0);
+    assert_int_equal(needs_after(&w, &r, 1000 + CLIENT_BLANK_MS), 71);
+    r.kind = CLIENT_UNKNOWN; /* It may empty every field in a reset. */
+    assert_int_equal(needs_with(&head, &w, &r, 3000), 0);
+    assert_int_equal(needs_after(&w, &r, 4000), 0);
+    assert_int_equal(needs_after(&w, &r, 4000 + CLIENT_BLANK_MS), 0);
 }
 
 static void test_only_a_process_that_never_had_a_head_needs_a_block(void **state)
@@ -34,8 +54,8 @@ static void test_only_a_process_that_never_had_a_head_needs_a_block(void **state
     assert_int_equal(r.fault, CLIENT_FAULT_NO_HEAD);
     client_watch_note_status(&w, &head, THEN + 20000 * MS_NS, &r);
     assert_int_equal(r.needs_from, 0);
-    assert_int_equal(needs_after(&w, &r, 30000), 0); /* it resets */
-    assert_int_equal(needs_after(&w, &r, 90000), 0);
+    assert_int_equal(needs_with(&RESETTING, &w, &r, 30000), 0);
+    assert_int_equal(needs_with(&RESETTING, &w, &r, 90000), 0);
     client_watch_note_possible_restart(&w);
     assert_int_equal(needs_after(&w, &r, 100000), 0);
     assert_int_equal(needs_after(&w, &r, 100000 + CLIENT_BLANK_MS), 71);
@@ -228,6 +248,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_a_process_that_never_had_a_head_needs_a_block),
+        cmocka_unit_test(test_a_restart_between_two_checks_is_no_reset),
         cmocka_unit_test(test_missing_blocks_are_requested_only_if_replay_can_help),
         cmocka_unit_test(test_which_status_is_filled_in),
         cmocka_unit_test(test_how_a_result_changes_a_fault),
