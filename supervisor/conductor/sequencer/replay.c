@@ -93,8 +93,13 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
     cmd.head_valid = res->head_valid;
     cmd.head = res->head;
     cmd.record_count = res->record_count;
-    if (res->rc != 0 || msg->fd < 0 || q->plan.replay_to.number < res->head.number) {
+    if (res->rc != 0 || msg->fd < 0) {
         replay->awaited = (struct block_id){0};
+        return;
+    }
+    /* The plan has changed during the export, as in an election. The blocks are still overdue once it allows them. */
+    if (q->plan.replay_to.number < res->head.number) {
+        replay->not_before_ns = 0;
         return;
     }
     if (!block_id_equal(&replay->posted_above, &f->node.health.unsafe_head)) {

@@ -221,6 +221,19 @@ static void an_election_does_not_restart_the_wait(void **state)
     expect_replay(7, 10, 3);
 }
 
+static void an_election_during_the_export_does_not_restart_the_wait(void **state)
+{
+    (void)state;
+    check_after(0, 7);
+    check_after(1000, 7);
+    fake_leadership(f, 2, false, "");
+    answer_export(7, 10);
+    fake_expect_none(f, MSG_NODE_CMD);
+    fake_leadership(f, 2, false, "b");
+    check_after(200, 7);
+    expect_replay(7, 10, 3);
+}
+
 static void not_while_the_leader_waits_for_evidence(void **state)
 {
     (void)state;
@@ -360,6 +373,7 @@ int main(void)
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
         TF(an_election_does_not_restart_the_wait),
+        TF(an_election_during_the_export_does_not_restart_the_wait),
         TF(not_while_the_leader_waits_for_evidence),
         TF(abandoned_blocks_are_not_replayed_for_a_while),
         TF(abandoned_blocks_are_replayed_at_once_if_l1_confirms_them),
