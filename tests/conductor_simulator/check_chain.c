@@ -114,6 +114,8 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
         world_log(w, h, "entry %" PRIu64 " replaces block (%u) with (%u)", index, before, head);
     if (!is_commit) {
         w->adoptions++;
+        if (p.evidence.kind == EVIDENCE_DERIVED)
+            w->derived_move_ms = w->now_ms;
         world_log(w, h, "the head moves from %" PRIu64 " to %" PRIu64 " (%u), reason %u, evidence %u",
                   w->blocks[before].id.number, id->number, head, (unsigned)p.reason, p.evidence.kind);
     }

@@ -85,7 +85,9 @@ void expect_progress(struct world *w, uint64_t blocks)
 {
     uint64_t begin = w->now_ms, target = w->acked_count + blocks;
     for (world_wake(w); w->acked_count < target; world_step(w)) {
-        if (w->now_ms <= begin + RESUME_MS || w->now_ms <= find_end_of_faults(w, begin) + RESUME_MS)
+        /* The evidence for such a move needs a new L1 block, which an op-node that polls sees up to a block later. */
+        const uint64_t evidence_ms = w->derived_move_ms > begin ? 2 * w->l1.block_time_ms : 0;
+        if (w->now_ms <= begin + RESUME_MS || w->now_ms <= find_end_of_faults(w, begin) + RESUME_MS + evidence_ms)
             continue;
         describe(w);
         world_fail(w, "nothing is sequenced %d ms after the last fault: %s", RESUME_MS, describe_head(w));

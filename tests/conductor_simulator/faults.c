@@ -340,8 +340,10 @@ static void recover(struct host *h)
         h->sup.up_at_ms = now + dice_below(&h->world->dice, 1000);
     if (!o->up && !h->managed && !h->witness && o->up_at_ms > now + 1000)
         o->up_at_ms = now + dice_below(&h->world->dice, 1000);
-    /* A resume also makes a conductor forget its failures, which the liveness mode wants to see end by themselves. */
-    if (h->world->liveness.is_on && !(h->sup.up && h->orders.is_paused))
+    /* A resume also makes a conductor forget its failures, which the liveness mode wants to see end by themselves. A
+     * halt by pausing can outlast the members that were paused, because they restart or are removed. */
+    const bool is_paused = h->orders.is_paused || halt_is_by_pausing(h->world->orders.halt);
+    if (h->world->liveness.is_on && !(h->sup.up && is_paused))
         return;
     h->must_resume = !h->sup.up || h->sup_page.stopped; /* a stopped conductor rejects it until its restart */
     supervisor_admin(h, ADMIN_RESUME, "");

@@ -316,8 +316,9 @@ struct world {
     struct liveness liveness;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
     uint64_t job_count, shown_job, shown_number, voided_count;
-    uint64_t leaked_ms;      /* when a client last gossiped a block whose commit had failed; 0: never */
-    uint64_t future_head_ms; /* when the last head with a future timestamp stopped being ahead */
+    uint64_t leaked_ms;       /* when a client last gossiped a block whose commit had failed; 0: never */
+    uint64_t derived_move_ms; /* when the head last moved to a block that a quorum had derived on another branch */
+    uint64_t future_head_ms;  /* when the last head with a future timestamp stopped being ahead */
     bool late_duplicates;
     bool slow_resets;
     enum { BEGIN_FORMED, BEGIN_BOOTSTRAP, BEGIN_LISTED } begin; /* the last: empty disks and --raft.initial-members */
