@@ -206,7 +206,7 @@ static enum attempt_result find_first_sign(const struct facts *f, const struct a
     if (a->gossip == GOSSIP_MISSING || f->gossip.is_last_block_missed || assessment_has(a, COND(NO_PEERS)))
         return ATTEMPT_UNPUBLISHED;
     if (progress_falls_behind(&f->progress, f->now_ns) ||
-        progress_has_lost_time(&f->progress, f->timing.intervals.block_ms * MS_NS))
+        progress_stays_behind(&f->progress, f->timing.intervals.block_ms))
         return ATTEMPT_SLOW;
     return ATTEMPT_NONE;
 }

@@ -45,7 +45,6 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         if (p->slow_after_ns != p->block_ns || new_blocks > 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
-        p->last_build_ns = p->interval_ns / new_blocks;
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
@@ -104,10 +103,11 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
     return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
 }
 
-bool progress_has_lost_time(const struct progress *p, uint64_t block_time_ns)
+bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
 {
-    return p->age_s != 0 &&
-           (p->slow_blocks > 0 || (p->on_time_blocks > 1 && p->last_build_ns > block_time_ns + block_time_ns / 8));
+    /* An op-node with a slow clock builds exactly one block per block time, give or take the jitter of a commit. */
+    const bool has_pace = p->on_time_blocks > 1 && p->head.number > p->pace_number;
+    return p->age_s != 0 && (p->slow_blocks > 0 || (has_pace && progress_pace_ms(p) >= block_ms - block_ms / 32));
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

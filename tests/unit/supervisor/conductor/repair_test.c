@@ -114,6 +114,15 @@ static void a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter(void *
     assert_false(is_transferring());
 }
 
+static void one_that_only_keeps_its_lag_yields(void **state)
+{
+    (void)state;
+    fall_behind();
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    build_blocks(8, 1000);
+    assert_true(is_transferring());
+}
+
 static void one_that_commits_several_blocks_between_two_page_reads_stays(void **state)
 {
     (void)state;
@@ -152,6 +161,7 @@ int main(void)
         TR(a_repaired_voter_has_3_s_more_for_its_first_block),
         TR(outside_an_outage_it_has_the_usual_deadline),
         TR(a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter),
+        TR(one_that_only_keeps_its_lag_yields),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
         TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
     };
