@@ -121,11 +121,7 @@ def a_pause_hides_no_stall(s):
 def stalls_outlast_restarts(s):
     """A node that was down during a quorum loss ends the stall, and knows its length. Then all nodes are killed."""
     start_with_metrics(s)
-    lead = s.c.wait_sequencer()
-    # The leader is killed between two blocks, so that the survivor knows the last one.
-    s.c.wait_blocks(3, 10)
-    time.sleep(0.2)
-    since_ms = wall_ms()
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
     other, survivor = s.others(lead)
     other.kill_tree()
     lead.kill_tree()

@@ -89,9 +89,23 @@ static void find_cause(struct stall *s, const struct stall_input *in)
     }
 }
 
+/* Returns whether the other member lacks only the block that was in flight when the quorum was lost. This node has
+ * restarted since, and its election has committed that block. The other member will take the block for a new one. */
+static bool lacks_block_in_flight(const struct stall *s, const struct stall_input *in, const struct gap *other)
+{
+    return in->is_elected && in->commits == s->commits && s->gap.basis < other->basis && other->lacked_quorum &&
+           other->head.number + 1 == in->head.number;
+}
+
 void stall_merge(struct stall *s, const struct stall_input *in, const struct gap *other)
 {
     struct gap *gap = &s->gap;
+    if (!in->is_halted && lacks_block_in_flight(s, in, other)) {
+        *gap = *other;
+        gap->head = in->head;
+        s->is_blind = true;
+        return;
+    }
     if (in->is_halted || other->basis == STALL_BASIS_NONE || other->basis < gap->basis ||
         !block_id_equal(&other->head, &gap->head))
         return;

@@ -186,6 +186,22 @@ static void a_restarted_node_learns_from_a_member_that_saw_the_stall(void **stat
     expect_end(600000, "the connection to a closed");
 }
 
+static void it_does_so_even_if_only_it_has_the_block_that_was_in_flight(void **state)
+{
+    (void)state;
+    win(11);
+    const struct gap other = {.head = {10},
+                              .since_ms = in.now_ms - 600000,
+                              .basis = STALL_BASIS_SEEN,
+                              .lacked_quorum = true,
+                              .cause = {"a", ELECTION_CLOSED, {0}}};
+    stall_merge(&s, &in, &other);
+    run_ms(200);
+    stall_merge(&s, &in, &(struct gap){.head = in.head, .since_ms = in.now_ms, .basis = STALL_BASIS_SEEN});
+    commit();
+    expect_end(600200, "the connection to a closed");
+}
+
 static void after_a_restart_of_all_members_the_timestamp_counts(void **state)
 {
     (void)state;
@@ -333,6 +349,7 @@ int main(void)
         cmocka_unit_test_setup(a_repair_is_not_the_cause, follow),
         cmocka_unit_test_setup(a_late_health_check_explains_a_stall_that_a_rewind_does_not_end, follow),
         cmocka_unit_test_setup(a_restarted_node_learns_from_a_member_that_saw_the_stall, start),
+        cmocka_unit_test_setup(it_does_so_even_if_only_it_has_the_block_that_was_in_flight, start),
         cmocka_unit_test_setup(after_a_restart_of_all_members_the_timestamp_counts, start),
         cmocka_unit_test_setup(a_suspended_supervisor_invents_no_stall, follow),
         cmocka_unit_test_setup(a_halt_ends_a_stall_and_is_none, follow),
