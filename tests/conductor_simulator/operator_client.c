@@ -34,10 +34,19 @@ static bool stays_on_orphaned_blocks(struct host *h)
            h->cons_page.body.head_position == POSITION_ON_DISCARDED && !block_is_good(w, h->opnode.head);
 }
 
+/* In follow mode, an op-node at the safe lag does not look at L1. If no endpoint proves the reorg either, the
+ * conductors see only that no batch arrives, and doctor asks for a restart (safe_lag_limit). */
+static bool waits_for_batch_of_orphans(const struct host *h)
+{
+    const struct opnode *o = &h->opnode;
+    return o->up && o->follows_source && opnode_is_at_safe_lag(o) && !block_is_good(h->world, o->head) &&
+           h->cons_page.body.head_position == POSITION_ON_CHAIN;
+}
+
 bool operator_restart_client(struct host *h)
 {
     struct world *w = h->world;
-    if (!is_asked_for(h) && !is_wedged_unnoticed(h) && !stays_on_orphaned_blocks(h)) {
+    if (!is_asked_for(h) && !is_wedged_unnoticed(h) && !stays_on_orphaned_blocks(h) && !waits_for_batch_of_orphans(h)) {
         h->trouble_ms = 0;
         return false;
     }
