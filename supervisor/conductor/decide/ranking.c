@@ -28,24 +28,35 @@ static struct rank_inputs infer_rank_inputs(const struct msg_status_report *r)
     }
 }
 
+static bool is_recent_voter(const struct page_server *s)
+{
+    return s->suffrage == SUFFRAGE_VOTER && max_u64(s->contact_age_ms, s->report_age_ms) <= LIMIT_REPORT_AGE_MS;
+}
+
+static bool is_allowed(const struct page_server *s)
+{
+    return !s->is_drained && !s->report.paused;
+}
+
 /* Returns whether `s` is a voter that is in contact with this node. A fresh status report does not prove that, because
  * the last report of a leader that has just crashed is still fresh. A new leader therefore also excludes voters that
  * have not answered it in its term (is_absent). */
 bool rank_is_reachable(const struct page_server *s)
 {
-    return s->suffrage == SUFFRAGE_VOTER && !s->is_absent &&
-           max_u64(s->contact_age_ms, s->report_age_ms) <= LIMIT_REPORT_AGE_MS;
+    return is_recent_voter(s) && !s->is_absent;
 }
 
 bool rank_is_candidate(const struct page_server *s)
 {
-    return rank_is_reachable(s) && !s->is_drained && !s->report.paused;
+    return rank_is_reachable(s) && is_allowed(s);
 }
 
 bool rank_awaits_attempt(const struct page_server *s)
 {
+    /* Unlike rank_is_candidate(), this includes a voter that has not answered a new leader yet. Its wait for the
+     * attempt would otherwise begin again with each election. */
     return s->report.attempt.repair != VISIBLE_REPAIR_NONE && s->report.attempt.eligibility == ELIGIBILITY_FULL &&
-           rank_is_candidate(s);
+           is_recent_voter(s) && is_allowed(s);
 }
 
 uint32_t rank_unreachable_members(const struct known_cluster *k)

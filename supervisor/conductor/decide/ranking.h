@@ -99,7 +99,7 @@ struct rank_baseline {
 bool rank_is_reachable(const struct page_server *s);
 /* Returns whether `s` passes rank_is_reachable() and is neither paused nor drained. */
 bool rank_is_candidate(const struct page_server *s);
-/* Returns whether `s` is a fully eligible candidate that a repair has earned an attempt. */
+/* Returns whether `s` is a fully eligible voter that a repair has earned an attempt. */
 bool rank_awaits_attempt(const struct page_server *s);
 /* Returns the other members that do not pass rank_is_reachable(), as bits by position in the membership. */
 uint32_t rank_unreachable_members(const struct known_cluster *k);

@@ -100,6 +100,19 @@ static void a_repaired_voter_does_not_wait_for_a_long_deadline(void **state)
     expect_target("c");
 }
 
+static void an_election_does_not_restart_its_wait(void **state)
+{
+    (void)state;
+    report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 5};
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    stay(3000, 16, NODE_YES);
+    f->consensus.servers[C].is_absent = 1;
+    stay(250, 16, NODE_YES);
+    f->consensus.servers[C].is_absent = 0;
+    assert_in_range(ms_until_transfer(0), 2500, 3250);
+    expect_target("c");
+}
+
 static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
 {
     (void)state;
@@ -448,6 +461,7 @@ int main(void)
         TR(nor_the_attempt_that_it_was_chosen_for),
         TR(the_backoff_doubles_up_to_five_minutes),
         TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
+        TR(an_election_does_not_restart_its_wait),
         TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
         TR(a_repair_goes_first_only_while_it_is_recent),
         TR(but_it_stays_before_the_voters_without_one),
