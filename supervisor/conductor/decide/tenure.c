@@ -12,12 +12,14 @@ void tenure_begin_elected(struct tenure *t, uint64_t now_ns)
     const struct term last = t->term;
 
     tenure_begin(t, now_ns);
-    if (t->awaited_target == 0)
-        return;
-    t->term.failed_targets = last.failed_targets;
-    t->term.failed_transfers = last.failed_transfers;
-    tenure_note_failed_transfer(t, t->awaited_target - 1, now_ns);
+    if (t->led_last) {
+        t->term.failed_targets = last.failed_targets;
+        t->term.failed_transfers = last.failed_transfers;
+    }
+    if (t->awaited_target != 0)
+        tenure_note_failed_transfer(t, t->awaited_target - 1, now_ns);
     t->awaited_target = 0;
+    t->led_last = true;
 }
 
 void tenure_end(struct tenure *t, uint64_t now_ns)
@@ -153,8 +155,10 @@ void tenure_update(struct tenure *t, const struct facts *f, const struct assessm
 {
     const struct progress *p = &f->progress;
     watch_successor(t, f, &a->baseline);
-    if (f->cluster.leadership == LEADERSHIP_ELSEWHERE)
+    if (f->cluster.leadership == LEADERSHIP_ELSEWHERE) {
         t->awaited_target = 0;
+        t->led_last = false;
+    }
     if (p->steady_ns > t->failed_ns + LIMIT_HISTORY_MS * MS_NS)
         t->failures = 0;
     if (!cluster_is_led_here(&f->cluster))

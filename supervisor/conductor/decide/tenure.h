@@ -37,6 +37,7 @@ struct tenure {
     /* The position in the membership of the target of this node's last automatic transfer, plus one. It is 0 once
      * another node has led. */
     unsigned awaited_target;
+    bool led_last;             /* No other node has led since this one. */
     unsigned step_downs;       /* How often this node has stepped down since an attempt last helped. */
     uint64_t stepped_down_ns;  /* When it last did. */
     uint64_t leaving_until_ns; /* Until this time, the node reports itself as ineligible (COND_LEAVING). */
@@ -58,8 +59,9 @@ enum tenure_event {
 };
 
 void tenure_begin(struct tenure *t, uint64_t now_ns);
-/* Begins a term that this node has won. If nobody else has led since its last transfer, that transfer has failed after
- * all, as when the target reaches this node but no quorum. */
+/* Begins a term that this node has won. A target that reaches this node but no quorum ends its term without winning
+ * the next. If nobody else has led since, the failed targets are therefore kept, and the last transfer has failed too.
+ */
 void tenure_begin_elected(struct tenure *t, uint64_t now_ns);
 void tenure_end(struct tenure *t, uint64_t now_ns);
 /* Returns since when this leader has been building the next block. The start of the sequencer does not count, up to the

@@ -95,6 +95,19 @@ static void only_the_time_that_a_start_took_is_not_building(void **state)
     assert_int_equal(tenure_building_since_ns(&slow, 3000), 4000 * MS_NS);
 }
 
+static void a_failed_target_comes_last_until_another_node_has_led(void **state)
+{
+    (void)state;
+    struct tenure t = {0};
+    tenure_begin_elected(&t, THEN);
+    tenure_note_failed_transfer(&t, 1, THEN + S);
+    tenure_begin_elected(&t, THEN + S);
+    assert_int_equal(t.term.failed_targets, 2);
+    follow(&t, 3, 0, THEN + 2 * S);
+    tenure_begin_elected(&t, THEN + 3 * S);
+    assert_int_equal(t.term.failed_targets, 0);
+}
+
 static void a_target_that_never_led_comes_last_in_the_next_term(void **state)
 {
     (void)state;
@@ -114,6 +127,7 @@ int main(void)
         cmocka_unit_test(a_degraded_leader_waits_unless_a_successor_has_stayed),
         cmocka_unit_test(a_failure_is_remembered_for_ten_minutes_of_blocks),
         cmocka_unit_test(a_lost_election_is_no_failure),
+        cmocka_unit_test(a_failed_target_comes_last_until_another_node_has_led),
         cmocka_unit_test(a_target_that_never_led_comes_last_in_the_next_term),
         cmocka_unit_test(a_deadline_never_moves_back),
         cmocka_unit_test(failed_targets_come_last_until_all_have_failed),
