@@ -276,8 +276,10 @@ struct failover failover_decide(const struct situation *s, const struct assessme
         out.outranked &= CRITERION_BIT(CRITERION_ELIGIBILITY) | CRITERION_BIT(CRITERION_ATTEMPT);
     if (out.outranked == 0)
         return decide_indirect(s, a);
-    /* A target that reaches this leader but no quorum must not hide a voter that only an intermediary reaches. */
-    if ((s->tenure->term.failed_targets & cluster_member_bit(&f->cluster, out.target)) != 0) {
+    /* A target that has had its attempt, or that reaches this leader but no quorum, must not hide a voter that only an
+     * intermediary reaches. */
+    if (best.faults[CRITERION_ATTEMPT] != ATTEMPT_NONE ||
+        (s->tenure->term.failed_targets & cluster_member_bit(&f->cluster, out.target)) != 0) {
         const struct failover indirect = decide_indirect(s, a);
         if (indirect.target != NULL)
             return indirect;

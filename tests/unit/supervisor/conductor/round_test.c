@@ -309,6 +309,18 @@ static void a_target_that_fails_does_not_hide_such_a_voter(void **state)
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "c");
 }
 
+static void nor_does_a_target_that_has_had_its_attempt(void **state)
+{
+    (void)state;
+    struct page_server *d = fake_add_server(f, "d", READY_OK);
+    d->contact_age_ms = UINT64_MAX;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 1);
+    report_attempt(C, ATTEMPT_STALLED, 2);
+    report_of(C)->failover.sequencers = report_of(C)->attempt.untried_voters = 1U << 3;
+    (void)ms_until_transfer(0);
+    expect_target("c");
+}
+
 static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
 {
     (void)state;
@@ -476,6 +488,7 @@ int main(void)
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
         TR(so_does_one_that_derives_lost_blocks),
         TR(a_target_that_fails_does_not_hide_such_a_voter),
+        TR(nor_does_a_target_that_has_had_its_attempt),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
