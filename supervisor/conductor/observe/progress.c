@@ -45,6 +45,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         if (p->slow_after_ns != p->block_ns || new_blocks > 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
+        p->last_build_ns = p->interval_ns / new_blocks;
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
@@ -105,9 +106,11 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 
 bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
 {
-    /* An op-node with a slow clock builds exactly one block per block time, give or take the jitter of a commit. */
-    const bool has_pace = p->on_time_blocks > 1 && p->head.number > p->pace_number;
-    return p->age_s != 0 && (p->slow_blocks > 0 || (has_pace && progress_pace_ms(p) >= block_ms - block_ms / 32));
+    const bool has_lost_time = p->last_build_ns > (block_ms + block_ms / 8) * MS_NS;
+    /* An op-node with a slow clock builds exactly one block per block time, give or take the jitter of a commit. A
+     * single block cannot show that, because it may be the first one after catching up. */
+    const bool keeps_lag = p->head.number > p->pace_number && progress_pace_ms(p) >= block_ms - block_ms / 32;
+    return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_blocks > 1 && (has_lost_time || keeps_lag)));
 }
 
 uint64_t progress_pace_ms(const struct progress *p)
