@@ -191,7 +191,10 @@ static bool is_wrongly_accused(struct world *w)
     if (world_find_leader(w) == healed || w->liveness.published_ms[healed->index] < since_ms)
         return false;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        const bool is_deaf = h->opnode.no_gossip_until_ms > w->now_ms;
+        /* op-node drops blocks from its future, and its conductor cannot know that if its own clock is right. */
+        const bool has_own_slow_clock =
+            h->jump.until_ms > w->now_ms && h->jump.by_ms < 0 && !h->jump.includes_conductor;
+        const bool is_deaf = h->opnode.no_gossip_until_ms > w->now_ms || has_own_slow_clock;
         if (!is_deaf && can_miss_gossip(h, healed))
             return false;
         is_accused = is_accused || (is_deaf && h->opnode.up && world_member(h) != NULL);
