@@ -117,8 +117,9 @@ static bool update_round(struct conductor *c)
     struct facts *f = &c->facts;
     const enum attempt_result before = attempt_result_of(&c->attempt, f);
 
-    attempt_update(&c->attempt, f, &c->assessment);
-    attempt_watch_elections(&c->attempt, f, round_is_outage(&c->round, f));
+    const bool is_outage = round_is_outage(&c->round, f);
+    attempt_update(&c->attempt, f, &c->assessment, is_outage);
+    attempt_watch_elections(&c->attempt, f, is_outage);
     if (cluster_is_led_here(&f->cluster) && c->round.is_under_way && attempt_note_leading(&c->attempt))
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
@@ -127,7 +128,9 @@ static bool update_round(struct conductor *c)
          * slow with every tenth block. A repaired voter would then wait for much longer than 15 s. */
         const bool is_new_repair =
             attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST || c->attempt.has_pending_repair;
-        attempt_note_helped(&c->attempt, is_new_repair && !step.is_confirmed && !cluster_is_led_here(&f->cluster));
+        /* A follower's receipt counts for some seconds, so another's may predate the failure of the signer. */
+        const bool is_confirmed = step.is_confirmed && gossip_has_come_since(&c->sequencer.gossip, c->attempt.ready_ns);
+        attempt_note_helped(&c->attempt, is_new_repair && !is_confirmed && !cluster_is_led_here(&f->cluster));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
     }
     if (step.outcome == ROUND_FAILED && cluster_is_led_here(&f->cluster))

@@ -16,9 +16,10 @@ enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns)
         return VISIBLE_REPAIR_NONE;
     if (t->repair_backoff_ms != 0)
         return VISIBLE_REPAIR_REPEATED;
-    /* Suppose that many op-nodes restart in vain, or just before the outage. A voter that an operator repairs later
-     * must not wait until each of them has had its attempt. */
-    const bool is_recent = now_ns < t->ready_ns + LIMIT_REPAIR_PRIORITY_MS * MS_NS;
+    /* Suppose that many op-nodes restart in vain, just before the outage or again and again. A voter that an operator
+     * repairs later must not wait until each of them has had its attempt. */
+    const uint64_t ready_ns = t->first_ready_ns != 0 ? min_u64(t->first_ready_ns, t->ready_ns) : t->ready_ns;
+    const bool is_recent = now_ns < ready_ns + LIMIT_REPAIR_PRIORITY_MS * MS_NS;
     return is_recent ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_EARLIER;
 }
 
@@ -78,16 +79,19 @@ static void recall_after_restart(struct attempt *t, const struct facts *f)
                           .repair_after_ns = f->now_ns + backoff_ms * MS_NS};
 }
 
-static void update_as_follower(struct attempt *t, const struct facts *f, const struct assessment *a)
+static void update_as_follower(struct attempt *t, const struct facts *f, const struct assessment *a, bool is_outage)
 {
     /* A node that failed while it was resetting or catching up is repaired once it has finished. */
     if (attempt_is_stall(attempt_result_of(t, f)) && a->health.eligibility > t->health)
         t->has_pending_repair = true;
-    if (t->has_pending_repair && f->now_ns >= t->repair_after_ns)
-        apply_repair(t);
+    if (!t->has_pending_repair || f->now_ns < t->repair_after_ns)
+        return;
+    apply_repair(t);
+    if (is_outage && t->first_ready_ns == 0)
+        t->first_ready_ns = UINT64_MAX;
 }
 
-void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a)
+void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a, bool is_outage)
 {
     const bool leads = cluster_is_led_here(&f->cluster);
 
@@ -99,9 +103,11 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
     if (leads)
         update_as_leader(t, f, a);
     else
-        update_as_follower(t, f, a);
+        update_as_follower(t, f, a, is_outage);
     if (t->ready_ns == 0 || a->health.eligibility != ELIGIBILITY_FULL)
         t->ready_ns = f->now_ns;
+    if (t->first_ready_ns == UINT64_MAX && a->health.eligibility == ELIGIBILITY_FULL)
+        t->first_ready_ns = f->now_ns;
 
     if (leads && a->gossip == GOSSIP_RECEIVED) {
         t->suspicion.until_ns = 0;
@@ -148,7 +154,7 @@ void attempt_note_own_restart(struct attempt *t)
 
 void attempt_note_operator_repair(struct attempt *t)
 {
-    t->repair_backoff_ms = t->repair_after_ns = 0;
+    t->repair_backoff_ms = t->repair_after_ns = t->first_ready_ns = 0;
     apply_repair(t);
 }
 

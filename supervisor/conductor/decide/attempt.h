@@ -27,6 +27,8 @@ struct attempt {
     uint64_t repair_backoff_ms; /* The backoff after the last repair that did not help, or 0. */
     uint64_t repair_after_ns;
     uint64_t ready_ns; /* Since when this node has been healthy enough to lead, at most since its last repair. */
+    /* The same for the first repair that it had during this outage. It is 0 without one, and UINT64_MAX until then. */
+    uint64_t first_ready_ns;
 
     /* The last attempt that published nothing, and until when operators are told of it. That outlasts the round, which
      * can be too short for an alert to fire. Only members with release 0.3.0 rank by it. */
@@ -52,7 +54,7 @@ static inline bool attempt_is_extra(const struct attempt *t)
 
 /* Records the result of a leader's attempt, and applies a repair whose backoff has ended. Call this after each
  * assess(). */
-void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a);
+void attempt_update(struct attempt *t, const struct facts *f, const struct assessment *a, bool is_outage);
 /* Records a failed attempt if this node was elected during an outage, but could not commit its first entry. The
  * supervisor is never told that it leads then, and the others would otherwise keep choosing it as untried. */
 void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_outage);

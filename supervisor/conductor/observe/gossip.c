@@ -23,6 +23,11 @@ void gossip_reset(struct gossip *g, const struct known_cluster *k)
     *g = (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1};
 }
 
+void gossip_on_silence(struct gossip *g, const struct known_cluster *k)
+{
+    *g = (struct gossip){.term = g->term, .accounted_number = max_u64(g->accounted_number, k->view.head.number)};
+}
+
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
     if (number > max_u64(g->accounted_number, g->derived_number))
@@ -88,6 +93,11 @@ uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t n
         return 0;
     const uint64_t usual_ns = LIMIT_GOSSIP_MS * MS_NS;
     return g->misses > 0 ? max_u64(usual_ns, interval_ns + usual_ns / 2) : usual_ns;
+}
+
+bool gossip_has_come_since(const struct gossip *g, uint64_t since_ns)
+{
+    return g->works_until_ns >= since_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS;
 }
 
 unsigned gossip_count_misses(const struct gossip *g)

@@ -28,6 +28,8 @@ struct gossip {
 
 /* Discards all observations. Call this after a change of leader or a rewind. */
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
+/* Notes that op-node does not answer. Only later blocks can show whether gossip works. */
+void gossip_on_silence(struct gossip *g, const struct known_cluster *k);
 /* Notes an unsafe head that op-node has reached without a replay. */
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns);
 /* Notes an unsafe head that op-node has derived from L1. */
@@ -39,6 +41,8 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
 /* Returns how long to wait for gossip before replaying the next block. `interval_ns` is the time between the last two
  * commits. */
 uint64_t gossip_wait_ns(const struct gossip *g, uint64_t interval_ns, uint64_t now_ns);
+/* Returns whether op-node has received one of the leader's blocks by gossip since that time. */
+bool gossip_has_come_since(const struct gossip *g, uint64_t since_ns);
 /* Returns how many consecutive replays have delivered blocks that gossip should have brought. */
 unsigned gossip_count_misses(const struct gossip *g);
 /* Returns whether this follower receives the leader's blocks by gossip, for its status report. `block_ns` is the time

@@ -13,8 +13,10 @@ void replay_watch_gossip(struct sequencer *q)
     const uint64_t number = f->node.health.unsafe_head.number;
     /* A head that op-node has derived from L1 says nothing about gossip. */
     const bool is_derived = number <= max_u64(f->node.health.safe_head.number, f->node.health.local_safe_head.number);
-    if (q->gossip.term != f->cluster.last.term || !op_node_answers(&f->node))
+    if (q->gossip.term != f->cluster.last.term)
         gossip_reset(&q->gossip, &f->cluster);
+    else if (!op_node_answers(&f->node))
+        gossip_on_silence(&q->gossip, &f->cluster);
     else if (number > q->replay.target && !is_derived)
         gossip_on_head(&q->gossip, number, f->now_ns);
     else if (is_derived)

@@ -24,14 +24,14 @@ static void lead(enum attempt_result result, uint64_t conditions)
 {
     facts.cluster.leadership = LEADERSHIP_HERE;
     facts.cluster.led_term++;
-    attempt_update(&attempt, &facts, &(struct assessment){.result = result, .conditions = conditions});
+    attempt_update(&attempt, &facts, &(struct assessment){.result = result, .conditions = conditions}, true);
 }
 
 static enum attempt_result follow(uint64_t for_ns, enum eligibility health)
 {
     facts.cluster.leadership = LEADERSHIP_ELSEWHERE;
     facts.now_ns += for_ns;
-    attempt_update(&attempt, &facts, &(struct assessment){.health.eligibility = health});
+    attempt_update(&attempt, &facts, &(struct assessment){.health.eligibility = health}, true);
     return attempt_result_of(&attempt, &facts);
 }
 
@@ -43,6 +43,21 @@ static void a_result_lasts_exactly_as_long_as_its_round(void **state)
     facts.round.number++;
     assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
     assert_false(attempt.is_repaired);
+}
+
+static void a_flapping_check_does_not_renew_the_priority(void **state)
+{
+    (void)state;
+    attempt_note_repair(&attempt);
+    (void)follow(0, ELIGIBILITY_MAYBE);
+    (void)follow(60 * S, ELIGIBILITY_MAYBE);
+    (void)follow(0, ELIGIBILITY_FULL);
+    attempt_note_repair(&attempt);
+    (void)follow(14 * S, ELIGIBILITY_FULL);
+    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_FIRST);
+    attempt_note_repair(&attempt);
+    (void)follow(2 * S, ELIGIBILITY_FULL);
+    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_EARLIER);
 }
 
 static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
@@ -133,6 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(a_result_lasts_exactly_as_long_as_its_round),
+        T(a_flapping_check_does_not_renew_the_priority),
         T(repairs_in_vain_back_off_until_an_attempt_helps),
         T(an_operator_does_not_wait_for_that_backoff),
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),

@@ -68,6 +68,18 @@ static void a_repair_lasts_until_a_follower_receives_the_blocks(void **state)
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
 }
 
+static void and_until_its_own_op_node_does(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    report_gossip(B, GOSSIP_RECEIVED);
+    for (uint64_t number = 17; number < 25; number++) {
+        fake_set_head(f, number);
+        stay(1000, 16, NODE_NO);
+    }
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+}
+
 static void a_repair_lasts_while_the_head_is_stale(void **state)
 {
     (void)state;
@@ -157,6 +169,7 @@ int main(void)
         TR(the_end_of_a_sync_is_a_repair),
         TR(having_a_head_again_is_a_repair),
         TR(a_repair_lasts_until_a_follower_receives_the_blocks),
+        TR(and_until_its_own_op_node_does),
         TR(a_repair_lasts_while_the_head_is_stale),
         TR(a_repaired_voter_has_3_s_more_for_its_first_block),
         TR(outside_an_outage_it_has_the_usual_deadline),

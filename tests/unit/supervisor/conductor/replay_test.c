@@ -96,6 +96,19 @@ static void gossip_goes_first_while_it_works(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
 }
 
+static void the_first_block_after_a_hang_tests_gossip(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
+    fake_deliver(f, MSG_HEALTH,
+                 &(struct msg_health){.is_full_check = 1, .reason = HEALTH_NODE_HANGS, .checked_mono_ns = f->now_ns});
+    check_after(200, 11);
+    acknowledge(12);
+    check_after(1100, 11);
+    expect_replay(11, 12, 1);
+    assert_int_equal(f->record.attempt.misses, 1);
+}
+
 static void large_blocks_do_not_hide_missing_gossip(void **state)
 {
     blocks_per_export = 3;
@@ -369,6 +382,7 @@ int main(void)
         TF(a_replay_that_finds_derived_blocks_is_no_evidence_for_gossip),
         TF(gossip_is_tested_again_as_soon_as_the_chain_has_caught_up),
         TF(a_backlog_is_no_evidence_against_gossip),
+        TF(the_first_block_after_a_hang_tests_gossip),
         TF(large_blocks_do_not_hide_missing_gossip),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),
