@@ -138,8 +138,8 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     /* A rewind does not end a stall. Nor does the block that was in flight when the quorum was lost: the next leader
      * commits it, but its op-node may be far from building another. */
     const bool is_inherited = in->is_elected && !is_own;
-    const bool was_in_flight =
-        is_inherited && in->election.election != ELECTION_TRANSFER && is_stall_at(&s->gap, in, in->now_ms);
+    const bool was_in_flight = is_inherited && in->election.election != ELECTION_TRANSFER &&
+                               (s->gap.lacked_quorum || is_stall_at(&s->gap, in, in->now_ms));
     if (is_lower || was_in_flight) {
         s->gap.head = in->head;
         s->is_announced = false;
@@ -187,7 +187,8 @@ static struct stall_result follow_gap(struct stall *s, const struct stall_input 
         s->gap.since_ms = in->now_ms - in->head_age_ms;
     }
     find_cause(s, in);
-    if (in->lacks_quorum && stall_is_ongoing(s, in))
+    /* This does not wait for a stall, because a witness does not know the block time. */
+    if (in->lacks_quorum)
         s->gap.lacked_quorum = true;
 
     /* A follower leaves the report to its leader. The delay keeps an ordinary failover to one report, and is long

@@ -130,6 +130,20 @@ static void the_block_in_flight_does_not_end_a_quorum_loss(void **state)
     assert_true(last.gap.lacked_quorum);
 }
 
+static void a_witness_keeps_the_account_of_a_short_one(void **state)
+{
+    (void)state;
+    const int64_t since_ms = in.now_ms;
+    in.block_time_ms = 5000;
+    lose_leader(ELECTION_CLOSED, LEADER_REASON_NONE);
+    in.lacks_quorum = true;
+    run_ms(6000);
+    win(11);
+    assert_int_equal(s.gap.head.number, 11);
+    assert_int_equal(s.gap.since_ms, since_ms);
+    assert_true(s.gap.lacked_quorum);
+}
+
 /* The old leader has reported its slow block, and transfers leadership before this node learns of the commit. */
 static void the_last_block_before_a_transfer_ends_a_stall(void **state)
 {
@@ -345,6 +359,7 @@ int main(void)
         cmocka_unit_test_setup(a_failover_within_two_block_times_is_no_stall, follow),
         cmocka_unit_test_setup(a_follower_reports_nothing, follow),
         cmocka_unit_test_setup(the_block_in_flight_does_not_end_a_quorum_loss, follow),
+        cmocka_unit_test_setup(a_witness_keeps_the_account_of_a_short_one, follow),
         cmocka_unit_test_setup(the_last_block_before_a_transfer_ends_a_stall, follow),
         cmocka_unit_test_setup(a_repair_is_not_the_cause, follow),
         cmocka_unit_test_setup(a_late_health_check_explains_a_stall_that_a_rewind_does_not_end, follow),
