@@ -106,10 +106,12 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 
 bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
 {
-    const bool has_lost_time = p->last_build_ns > (block_ms + block_ms / 8) * MS_NS;
+    const uint64_t build_ms = p->last_build_ns / MS_NS;
+    const bool has_lost_time = build_ms > block_ms + block_ms / 8;
     /* An op-node with a slow clock builds exactly one block per block time, give or take the jitter of a commit. A
      * single block cannot show that, because it may be the first one after catching up. */
-    const bool keeps_lag = p->head.number > p->pace_number && progress_pace_ms(p) >= block_ms - block_ms / 32;
+    const bool keeps_lag = build_ms >= block_ms - block_ms / 8 && p->head.number > p->pace_number &&
+                           progress_pace_ms(p) >= block_ms - block_ms / 32;
     return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_blocks > 1 && (has_lost_time || keeps_lag)));
 }
 
