@@ -30,6 +30,8 @@ void replica_note_block(const struct host *h, uint32_t block, bool is_published)
     if (b->acked_ms == 0) /* some clients publish a block whose commit has failed */
         return;
     note_lag(r, h, later(world_true_ms(w), b->slot_ms) - b->slot_ms);
+    if (w->now_ms > r->published_ms + w->block_time_ms + TIMELY_MS) /* replica_has_outage() has seen an outage */
+        r->run_blocks = 0;
     if (is_published)
         r->published_ms = w->liveness.published_ms[h->index] = w->now_ms;
     else
