@@ -110,6 +110,18 @@ static bool review_transfer(struct conductor *c, const struct situation *s, cons
     return true;
 }
 
+/* Returns whether this node keeps the attempt that a repair has earned it, although the leader's has helped. Five
+ * blocks on time can also come from a leader that nobody has yet noticed to publish nothing, or that is slow with every
+ * tenth block. A repaired voter would then wait for much longer than 15 s. */
+static bool keeps_repair(const struct conductor *c, const struct round_step *step)
+{
+    const struct attempt *t = &c->attempt;
+    const bool is_new = attempt_repair_of(t, c->facts.now_ns) == VISIBLE_REPAIR_FIRST || t->has_pending_repair;
+    /* A follower's receipt counts for some seconds, so another's may predate the failure of the signer. */
+    const bool is_published = step->is_received && gossip_has_come_since(&c->sequencer.gossip, t->ready_ns);
+    return !cluster_is_led_here(&c->facts.cluster) && (step->is_head_stale || (is_new && !is_published));
+}
+
 /* Records how this node's attempt is going, and ends the round if it is over. Returns whether that has changed this
  * node's result or the round, which makes the assessment outdated. */
 static bool update_round(struct conductor *c)
@@ -124,13 +136,7 @@ static bool update_round(struct conductor *c)
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.outcome == ROUND_HELPED) {
-        /* Five blocks on time can also come from a leader that nobody has yet noticed to publish nothing, or that is
-         * slow with every tenth block. A repaired voter would then wait for much longer than 15 s. */
-        const bool is_new_repair =
-            attempt_repair_of(&c->attempt, f->now_ns) == VISIBLE_REPAIR_FIRST || c->attempt.has_pending_repair;
-        /* A follower's receipt counts for some seconds, so another's may predate the failure of the signer. */
-        const bool is_confirmed = step.is_confirmed && gossip_has_come_since(&c->sequencer.gossip, c->attempt.ready_ns);
-        attempt_note_helped(&c->attempt, is_new_repair && !is_confirmed && !cluster_is_led_here(&f->cluster));
+        attempt_note_helped(&c->attempt, keeps_repair(c, &step));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
     }
     if (step.outcome == ROUND_FAILED && cluster_is_led_here(&f->cluster))

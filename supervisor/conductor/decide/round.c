@@ -75,7 +75,7 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
  * attempts failed on. Those blocks alone do not show that, because followers need about as many to notice that nothing
  * is published, and a slow leader can have a few fast ones. If all nodes share such a fault, each attempt would then
  * seem to help, and leadership would rotate without a backoff. */
-static bool is_cured(const struct survey *survey)
+static bool is_cured(const struct survey *survey, const struct known_cluster *k)
 {
     const struct msg_status_report *leader = &survey->leader->report;
     const unsigned results = survey->results;
@@ -84,7 +84,9 @@ static bool is_cured(const struct survey *survey)
         leader->rank_inputs.is_behind != 0)
         return false;
     const bool needs_receipt = (results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 || survey->has_miss;
-    if (needs_receipt && leader->failover.gossip != GOSSIP_RECEIVED)
+    /* If nobody could confirm the blocks, the round would never end, and this leader's next fault would count as a
+     * repair in vain. */
+    if (needs_receipt && leader->failover.gossip != GOSSIP_RECEIVED && gossip_can_be_confirmed(k))
         return false;
     return (results & result_bit(ATTEMPT_SLOW)) == 0 || !status_report_has_stale_head(leader);
 }
@@ -139,10 +141,11 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
 
     observe(r, &survey, f);
     r->steady_ns = f->progress.steady_ns;
-    if (has_steady_block && survey.leader != NULL && is_cured(&survey)) {
+    if (has_steady_block && survey.leader != NULL && is_cured(&survey, &f->cluster)) {
         const struct msg_status_report *leader = &survey.leader->report;
         step.outcome = ROUND_HELPED;
-        step.is_confirmed = leader->failover.gossip == GOSSIP_RECEIVED && !status_report_has_stale_head(leader);
+        step.is_received = leader->failover.gossip == GOSSIP_RECEIVED;
+        step.is_head_stale = status_report_has_stale_head(leader);
         if (r->is_under_way || f->round.last_backoff_ms != 0 || f->round.repaired_leaders != 0)
             step.next = (struct round_id){.number = f->round.number + 1};
         return step;

@@ -44,8 +44,8 @@ enum round_outcome {
 struct round_step {
     enum round_outcome outcome;
     struct round_id next; /* The round that the cluster is in from now on. */
-    /* With ROUND_HELPED: a follower receives the leader's blocks, and the head is not stale. */
-    bool is_confirmed;
+    /* With ROUND_HELPED: whether a follower receives the leader's blocks, and whether the chain still catches up. */
+    bool is_received, is_head_stale;
 };
 
 /* Advances the backoff, and returns whether the round has ended. `own` is the result of this node's attempt. */

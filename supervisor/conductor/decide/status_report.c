@@ -128,7 +128,8 @@ static enum gossip_state find_reported_gossip(const struct situation *s, const s
     const bool have_all_tried =
         f->round.last_backoff_ms != 0 || attempt_result_of(s->attempt, f) == ATTEMPT_UNPUBLISHED;
 
-    if (cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_UNKNOWN && s->round->has_unpublished && have_all_tried)
+    if (cluster_is_led_here(&f->cluster) && a->gossip == GOSSIP_UNKNOWN && s->round->has_unpublished &&
+        have_all_tried && gossip_can_be_confirmed(&f->cluster))
         return GOSSIP_MISSING;
     return a->gossip;
 }

@@ -20,7 +20,8 @@ void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
     /* The first block that tests the new leader's gossip is two above the consensus head, because this follower may not
      * have applied the previous leader's last block yet. */
-    *g = (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1};
+    *g =
+        (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1, .knows_head = g->knows_head};
 }
 
 void gossip_on_silence(struct gossip *g, const struct known_cluster *k)
@@ -30,9 +31,17 @@ void gossip_on_silence(struct gossip *g, const struct known_cluster *k)
 
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
-    if (number > max_u64(g->accounted_number, g->derived_number))
-        *g = (struct gossip){
-            .term = g->term, .accounted_number = number, .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS};
+    /* The head with which op-node starts did not come by gossip. It can be above the consensus head, if this conductor
+     * has restarted too and has not applied its log yet. */
+    if (!g->knows_head) {
+        g->knows_head = number != 0;
+        g->accounted_number = max_u64(g->accounted_number, number);
+    } else if (number > max_u64(g->accounted_number, g->derived_number)) {
+        *g = (struct gossip){.term = g->term,
+                             .accounted_number = number,
+                             .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS,
+                             .knows_head = true};
+    }
 }
 
 void gossip_on_derived_head(struct gossip *g, uint64_t number)
@@ -42,6 +51,7 @@ void gossip_on_derived_head(struct gossip *g, uint64_t number)
     if (number > g->accounted_number)
         g->works_until_ns = 0;
     g->derived_number = number;
+    g->knows_head = g->knows_head || number != 0;
 }
 
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
@@ -146,6 +156,14 @@ bool gossip_has_any_miss(const struct known_cluster *k)
 {
     for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
         if (s->report.attempt.misses != 0 && could_receive(k, s))
+            return true;
+    return false;
+}
+
+bool gossip_can_be_confirmed(const struct known_cluster *k)
+{
+    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
+        if (s->report.attempt.eligibility != ELIGIBILITY_NONE && could_receive(k, s))
             return true;
     return false;
 }

@@ -21,6 +21,7 @@ struct gossip {
     uint64_t works_until_ns;
     /* Until this time, blocks are replayed without waiting for gossip. Afterwards, gossip is tested again. */
     uint64_t probe_ns;
+    bool knows_head;        /* op-node has shown a head since it last started or failed to answer. */
     bool has_failed;        /* The last replay failed. */
     unsigned misses;        /* The number of consecutive replays that op-node needed. */
     uint64_t missed_blocks; /* The number of blocks in the replays that `misses` counts. */
@@ -28,7 +29,7 @@ struct gossip {
 
 /* Discards all observations. Call this after a change of leader or a rewind. */
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
-/* Notes that op-node does not answer. Only later blocks can show whether gossip works. */
+/* Notes that op-node does not answer, or has restarted. Only later blocks can show whether gossip works. */
 void gossip_on_silence(struct gossip *g, const struct known_cluster *k);
 /* Notes an unsafe head that op-node has reached without a replay. */
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns);
@@ -64,5 +65,7 @@ void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster 
 unsigned gossip_count_missing(const struct known_cluster *k);
 /* Returns whether such a follower has missed at least the last block. */
 bool gossip_has_any_miss(const struct known_cluster *k);
+/* Returns whether any follower has a working op-node that could receive the leader's blocks. */
+bool gossip_can_be_confirmed(const struct known_cluster *k);
 
 #endif

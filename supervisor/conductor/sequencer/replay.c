@@ -15,7 +15,7 @@ void replay_watch_gossip(struct sequencer *q)
     const bool is_derived = number <= max_u64(f->node.health.safe_head.number, f->node.health.local_safe_head.number);
     if (q->gossip.term != f->cluster.last.term)
         gossip_reset(&q->gossip, &f->cluster);
-    else if (!op_node_answers(&f->node))
+    else if (!f->node.is_checked || !op_node_answers(&f->node))
         gossip_on_silence(&q->gossip, &f->cluster);
     else if (number > q->replay.target && !is_derived)
         gossip_on_head(&q->gossip, number, f->now_ns);

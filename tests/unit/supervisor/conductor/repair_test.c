@@ -88,6 +88,8 @@ static void a_repair_lasts_while_the_head_is_stale(void **state)
     report_of(B)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     build_blocks(8, 1000);
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+    build_blocks(20, 1000);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_EARLIER);
 }
 
 /* ---- what a repair earns ---- */

@@ -109,6 +109,19 @@ static void the_first_block_after_a_hang_tests_gossip(void **state)
     assert_int_equal(f->record.attempt.misses, 1);
 }
 
+static void the_head_after_a_restart_did_not_come_by_gossip(void **state)
+{
+    (void)state;
+    fake_deliver(f, MSG_HEALTH,
+                 &(struct msg_health){.is_full_check = 1, .reason = HEALTH_NODE_HANGS, .checked_mono_ns = f->now_ns});
+    check_after(200, 15);
+    check_after(200, 15);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+    check_after(200, 16);
+    check_after(200, 16);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
 static void large_blocks_do_not_hide_missing_gossip(void **state)
 {
     blocks_per_export = 3;
@@ -383,6 +396,7 @@ int main(void)
         TF(gossip_is_tested_again_as_soon_as_the_chain_has_caught_up),
         TF(a_backlog_is_no_evidence_against_gossip),
         TF(the_first_block_after_a_hang_tests_gossip),
+        TF(the_head_after_a_restart_did_not_come_by_gossip),
         TF(large_blocks_do_not_hide_missing_gossip),
         TF(from_the_genesis_block_on),
         TF(not_after_a_pause),

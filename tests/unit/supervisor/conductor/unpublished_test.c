@@ -68,6 +68,17 @@ static void five_blocks_do_not_help_until_one_is_received(void **state)
     assert_int_equal(f->record.attempt.round.number, number + 1);
 }
 
+static void unless_no_follower_could_receive_them(void **state)
+{
+    (void)state;
+    const uint64_t number = f->record.attempt.round.number;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.has_no_peers = 1;
+    report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    build_blocks(8, 1000);
+    assert_true(f->record.attempt.round.number > number);
+}
+
 static void nor_while_a_follower_has_missed_one(void **state)
 {
     (void)state;
@@ -253,6 +264,7 @@ int main(void)
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
+        TR(unless_no_follower_could_receive_them),
         TR(nor_while_a_follower_has_missed_one),
         TR(unless_its_slow_clock_explains_that),
         TR(later_attempts_have_6_s_to_publish),
