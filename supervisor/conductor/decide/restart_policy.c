@@ -101,7 +101,7 @@ struct restart_decision restart_policy_for_discarded(const struct facts *f)
     if (!f->node.is_managed || !may_act(f) || f->controls.overridden ||
         op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
         return (struct restart_decision){0};
-    return (struct restart_decision){.why = "op-node has stayed on discarded blocks throughout an attempt to lead"};
+    return (struct restart_decision){.why = "op-node has stayed on discarded blocks, and the chain is stalled"};
 }
 
 struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint64_t now_ns)

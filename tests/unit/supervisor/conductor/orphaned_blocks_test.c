@@ -171,6 +171,22 @@ static void test_a_leader_has_30_s_to_rewind_from_orphaned_blocks(void **state)
     assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
+static void test_a_repaired_follower_on_discarded_blocks_is_killed_in_a_stall(void **state)
+{
+    (void)state;
+    fake_workers_up(f);
+    struct page_server *leader = fake_add_server(f, "b", READY_OK);
+    fake_set_head(f, 10);
+    fake_leadership(f, 1, false, "b");
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
+    rewind_consensus_to_7();
+    stay(15000, 10, NODE_NO);
+    assert_int_equal(f->node_kills, 0);
+    leader->report.attempt = (struct attempt_report){.eligibility = ELIGIBILITY_FULL, .result = ATTEMPT_STALLED};
+    stay(1000, 10, NODE_NO);
+    assert_int_equal(f->node_kills, 1);
+}
+
 static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once_in_each_round(void **state)
 {
     (void)state;
@@ -497,6 +513,7 @@ int main(void)
         TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_rewind_from_orphaned_blocks),
+        TM(test_a_repaired_follower_on_discarded_blocks_is_killed_in_a_stall),
         TM(test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once_in_each_round),
         TL(test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head),
         TL(test_an_unconfirmed_rewind_delays_a_transfer_for_3_s),
