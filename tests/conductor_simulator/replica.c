@@ -16,8 +16,9 @@ static void note_lag(struct replica *r, const struct host *h, uint64_t lag_ms)
      * a part of its last slow block does not. */
     if (r->is_lag_shrinking)
         r->catch_up_ms += is_slow && lag_ms >= r->lowest_lag_ms ? earlier(took_ms, HEALTHY_BLOCK_MS) : took_ms;
-    r->lowest_lag_ms = r->builder == h && r->lag_ms > TIMELY_MS ? earlier(r->lowest_lag_ms, lag_ms) : lag_ms;
-    r->builder = h;
+    const uint64_t term = h->cons_page.body.term;
+    r->lowest_lag_ms = r->term == term && r->lag_ms > TIMELY_MS ? earlier(r->lowest_lag_ms, lag_ms) : lag_ms;
+    r->term = term;
     r->committed_ms = now_ms;
     r->lag_ms = lag_ms;
 }

@@ -25,8 +25,8 @@ struct replica {
     /* The newest committed block, even if it was not published. */
     uint64_t committed_ms, lag_ms;
     bool is_lag_shrinking;
-    const struct host *builder;
-    uint64_t lowest_lag_ms; /* of that host's blocks since the last timely one */
+    uint64_t term;
+    uint64_t lowest_lag_ms; /* of that Raft term's blocks since the last timely one */
     /* The total time that a healthy client needs for the blocks that have reduced the lag. */
     uint64_t catch_up_ms;
 };
