@@ -135,6 +135,8 @@ static bool update_round(struct conductor *c)
     if (cluster_is_led_here(&f->cluster) && c->round.is_under_way && attempt_note_leading(&c->attempt))
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
+    if (step.has_timely_block)
+        attempt_note_timely_block(&c->attempt);
     if (step.outcome == ROUND_HELPED) {
         attempt_note_helped(&c->attempt, keeps_repair(c, &step));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);

@@ -26,7 +26,7 @@ enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns)
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
 {
     /* A repair before the node's first failed attempt may predate the outage, so it does not delay the next one. */
-    const bool was_repaired_in_vain = attempt_is_extra(t);
+    const bool was_repaired_in_vain = attempt_is_extra(t) && !t->is_repair_old;
 
     /* A leader that returns for the backoff keeps the term of its attempt, because the earliest term decides who leads
      * while nothing is published. */
@@ -44,7 +44,7 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
 static void apply_repair(struct attempt *t)
 {
     t->ready_ns = 0;
-    t->has_pending_repair = false;
+    t->has_pending_repair = t->is_repair_old = false;
     t->is_repaired = true;
     t->result = ATTEMPT_NONE;
     t->suspicion.until_ns = 0;
@@ -162,6 +162,12 @@ void attempt_note_head_replaced(struct attempt *t)
 {
     if (t->result == ATTEMPT_STALLED)
         t->result = ATTEMPT_NONE;
+}
+
+void attempt_note_timely_block(struct attempt *t)
+{
+    t->repair_backoff_ms = t->repair_after_ns = t->first_ready_ns = 0;
+    t->is_repair_old = true;
 }
 
 void attempt_note_helped(struct attempt *t, bool keeps_repair)

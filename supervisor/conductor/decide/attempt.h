@@ -23,6 +23,7 @@ struct attempt {
 
     bool has_led_after_repair;  /* This process knows that it is one of round_id.repaired_leaders. */
     bool is_repaired;           /* A repair has earned an attempt, which this node has not made yet. */
+    bool is_repair_old;         /* Users have got a timely block since that repair. */
     bool has_pending_repair;    /* A repair was seen, and counts from `repair_after_ns`. */
     uint64_t repair_backoff_ms; /* The backoff after the last repair that did not help, or 0. */
     uint64_t repair_after_ns;
@@ -71,6 +72,8 @@ void attempt_note_own_restart(struct attempt *t);
 void attempt_note_operator_repair(struct attempt *t);
 /* Notes that consensus has discarded blocks or adopted a head, which may have removed the cause of a stall. */
 void attempt_note_head_replaced(struct attempt *t);
+/* Notes that users have got a timely block. The repairs so far precede any outage, and do not delay the next one. */
+void attempt_note_timely_block(struct attempt *t);
 /* Notes that an attempt has helped. `keeps_repair` preserves an attempt that a repair has earned this node. */
 void attempt_note_helped(struct attempt *t, bool keeps_repair);
 

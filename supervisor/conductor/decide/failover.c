@@ -84,7 +84,10 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
 static const struct page_server *find_intermediary(const struct known_cluster *k, bool commits_blocks)
 {
     const uint32_t unreachable = rank_unreachable_members(k);
+    const struct page_server *to_repaired = rank_find_way_to_repaired_voter(k);
 
+    if (to_repaired != NULL)
+        return to_repaired;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
         /* A leader whose blocks are slow or unpublished gives way only to a voter that has not tried yet. */
         const uint64_t voters = commits_blocks ? s->report.attempt.untried_voters : s->report.failover.sequencers;
@@ -92,6 +95,17 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
             return s;
     }
     return NULL;
+}
+
+/* Returns whether a voter that only an intermediary reaches may be a better choice than `target`. */
+static bool may_hide_better_voter(const struct situation *s, const struct page_server *target, const struct rank *rank)
+{
+    const struct known_cluster *k = &s->facts->cluster;
+    /* The target may reach this leader, but no quorum. */
+    if ((s->tenure->term.failed_targets & cluster_member_bit(k, target)) != 0)
+        return true;
+    return rank->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE ||
+           (rank->repair == VISIBLE_REPAIR_NONE && rank_find_way_to_repaired_voter(k) != NULL);
 }
 
 /* ---- timing of the transfer ---- */
@@ -276,10 +290,7 @@ struct failover failover_decide(const struct situation *s, const struct assessme
         out.outranked &= CRITERION_BIT(CRITERION_ELIGIBILITY) | CRITERION_BIT(CRITERION_ATTEMPT);
     if (out.outranked == 0)
         return decide_indirect(s, a);
-    /* A target that has had its attempt, or that reaches this leader but no quorum, must not hide a voter that only an
-     * intermediary reaches. */
-    if (best.faults[CRITERION_ATTEMPT] != ATTEMPT_NONE ||
-        (s->tenure->term.failed_targets & cluster_member_bit(&f->cluster, out.target)) != 0) {
+    if (may_hide_better_voter(s, out.target, &best)) {
         const struct failover indirect = decide_indirect(s, a);
         if (indirect.target != NULL)
             return indirect;

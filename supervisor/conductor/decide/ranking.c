@@ -77,6 +77,15 @@ bool rank_has_untried_voter_out_of_reach(const struct known_cluster *k)
     return false;
 }
 
+const struct page_server *rank_find_way_to_repaired_voter(const struct known_cluster *k)
+{
+    const uint32_t unreachable = rank_unreachable_members(k);
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
+        if (rank_is_reachable(s) && (s->report.attempt.repaired_voters & unreachable) != 0)
+            return s;
+    return NULL;
+}
+
 static const struct page_server *end_of_servers(const struct page_consensus *page)
 {
     return page->servers + min_u64(page->server_count, CLUSTER_SERVERS_MAX);

@@ -105,6 +105,8 @@ bool rank_awaits_attempt(const struct page_server *s);
 uint32_t rank_unreachable_members(const struct known_cluster *k);
 /* Returns whether only another voter reaches a possible sequencer that has made no attempt in this round. */
 bool rank_has_untried_voter_out_of_reach(const struct known_cluster *k);
+/* Returns a voter that reaches a repaired voter which this node does not reach, or NULL. */
+const struct page_server *rank_find_way_to_repaired_voter(const struct known_cluster *k);
 struct rank_baseline rank_baseline_of(const struct page_consensus *page, bool leads,
                                       const struct base_intervals *intervals);
 struct rank rank_of(const struct msg_status_report *report, const struct rank_baseline *baseline);

@@ -46,8 +46,9 @@ static enum attempt_result infer_leader_result(const struct msg_status_report *r
 static struct survey take_survey(const struct facts *f, enum attempt_result own)
 {
     const struct known_cluster *k = &f->cluster;
-    const uint32_t unreachable = rank_unreachable_members(k);
-    struct survey survey = {.results = result_bit(own), .has_miss = gossip_has_any_miss(k)};
+    struct survey survey = {.results = result_bit(own),
+                            .has_repaired_voter = rank_find_way_to_repaired_voter(k) != NULL,
+                            .has_miss = gossip_has_any_miss(k)};
 
     if (cluster_is_led_here(k)) {
         survey.leader = cluster_find_member(k, k->self_id);
@@ -65,10 +66,19 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
             survey.follower_results |= result_bit(result);
         }
         survey.results |= result_bit(result);
-        if (rank_awaits_attempt(s) || (rank_is_reachable(s) && (attempt->repaired_voters & unreachable) != 0))
+        if (rank_awaits_attempt(s))
             survey.has_repaired_voter = true;
     }
     return survey;
+}
+
+static bool seems_published(const struct survey *survey, const struct known_cluster *k)
+{
+    const uint64_t gossip = survey->leader->report.failover.gossip;
+    const bool needs_receipt = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 || survey->has_miss;
+    /* If nobody could confirm the blocks, the round would never end, and this leader's next fault would count as a
+     * repair in vain. */
+    return gossip == GOSSIP_RECEIVED || (gossip != GOSSIP_MISSING && !(needs_receipt && gossip_can_be_confirmed(k)));
 }
 
 /* Returns whether a leader that has committed enough consecutive blocks in time has also cured what the earlier
@@ -78,17 +88,16 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
 static bool is_cured(const struct survey *survey, const struct known_cluster *k)
 {
     const struct msg_status_report *leader = &survey->leader->report;
-    const unsigned results = survey->results;
 
-    if (leader->attempt.first_sign != ATTEMPT_NONE || leader->failover.gossip == GOSSIP_MISSING ||
-        leader->rank_inputs.is_behind != 0)
+    if (leader->attempt.first_sign != ATTEMPT_NONE || leader->rank_inputs.is_behind != 0 || !seems_published(survey, k))
         return false;
-    const bool needs_receipt = (results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 || survey->has_miss;
-    /* If nobody could confirm the blocks, the round would never end, and this leader's next fault would count as a
-     * repair in vain. */
-    if (needs_receipt && leader->failover.gossip != GOSSIP_RECEIVED && gossip_can_be_confirmed(k))
-        return false;
-    return (results & result_bit(ATTEMPT_SLOW)) == 0 || !status_report_has_stale_head(leader);
+    return (survey->results & result_bit(ATTEMPT_SLOW)) == 0 || !status_report_has_stale_head(leader);
+}
+
+static bool is_last_block_timely(const struct survey *survey, const struct known_cluster *k)
+{
+    return survey->leader != NULL && survey->leader->report.attempt.first_sign == ATTEMPT_NONE &&
+           !status_report_has_stale_head(&survey->leader->report) && seems_published(survey, k);
 }
 
 /* Returns whether the round rests on the word of a single follower that has had its attempt. Suppose that only B's P2P
@@ -137,10 +146,14 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
 {
     const struct survey survey = take_survey(f, own);
     const bool has_steady_block = f->progress.steady_ns > r->steady_ns;
-    struct round_step step = {.outcome = ROUND_CONTINUES, .next = f->round};
+    struct round_step step = {.outcome = ROUND_CONTINUES,
+                              .next = f->round,
+                              .has_timely_block =
+                                  f->progress.block_ns > r->block_ns && is_last_block_timely(&survey, &f->cluster)};
 
     observe(r, &survey, f);
     r->steady_ns = f->progress.steady_ns;
+    r->block_ns = f->progress.block_ns;
     if (has_steady_block && survey.leader != NULL && is_cured(&survey, &f->cluster)) {
         const struct msg_status_report *leader = &survey.leader->report;
         step.outcome = ROUND_HELPED;

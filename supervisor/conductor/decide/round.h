@@ -23,14 +23,14 @@
 
 /* This node's observations of the current round. */
 struct round {
-    uint64_t number;       /* The round that `waited_ns` belongs to. */
-    uint64_t waited_ns;    /* How much of the backoff has passed. */
-    uint64_t updated_ns;   /* When round_update() was last called. */
-    uint64_t steady_ns;    /* The value of progress.steady_ns at that call. */
-    bool has_unpublished;  /* An attempt in this round has published nothing. */
-    bool is_under_way;     /* A voter's attempt has failed in this round. */
-    bool is_attempting;    /* There is a leader, and its attempt has not failed. */
-    uint64_t attempted_ns; /* How long that has been so in this round. */
+    uint64_t number;              /* The round that `waited_ns` belongs to. */
+    uint64_t waited_ns;           /* How much of the backoff has passed. */
+    uint64_t updated_ns;          /* When round_update() was last called. */
+    uint64_t steady_ns, block_ns; /* The values of these fields of struct progress at that call. */
+    bool has_unpublished;         /* An attempt in this round has published nothing. */
+    bool is_under_way;            /* A voter's attempt has failed in this round. */
+    bool is_attempting;           /* There is a leader, and its attempt has not failed. */
+    uint64_t attempted_ns;        /* How long that has been so in this round. */
     /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */
     uint64_t repaired_ns;
 };
@@ -44,6 +44,9 @@ enum round_outcome {
 struct round_step {
     enum round_outcome outcome;
     struct round_id next; /* The round that the cluster is in from now on. */
+    /* A block has just been committed, the head is not stale, and there is no sign that the block was not published.
+     * The round can go on all the same, as on a chain that is only beginning to fall behind. */
+    bool has_timely_block;
     /* With ROUND_HELPED: whether a follower receives the leader's blocks, and whether the chain still catches up. */
     bool is_received, is_head_stale;
 };

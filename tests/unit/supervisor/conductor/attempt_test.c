@@ -60,6 +60,19 @@ static void a_flapping_check_does_not_renew_the_priority(void **state)
     assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_EARLIER);
 }
 
+static void a_repair_before_a_timely_block_was_not_in_vain(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_STALLED, 0);
+    attempt_note_repair(&attempt);
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    attempt_note_timely_block(&attempt);
+    lead(ATTEMPT_SLOW, 0);
+    attempt_note_repair(&attempt);
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_FIRST);
+}
+
 static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
 {
     static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
@@ -149,6 +162,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_result_lasts_exactly_as_long_as_its_round),
         T(a_flapping_check_does_not_renew_the_priority),
+        T(a_repair_before_a_timely_block_was_not_in_vain),
         T(repairs_in_vain_back_off_until_an_attempt_helps),
         T(an_operator_does_not_wait_for_that_backoff),
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),

@@ -321,6 +321,17 @@ static void nor_does_a_target_that_has_had_its_attempt(void **state)
     expect_target("c");
 }
 
+static void if_that_voter_is_repaired_it_goes_first(void **state)
+{
+    (void)state;
+    struct page_server *d = fake_add_server(f, "d", READY_OK);
+    d->contact_age_ms = UINT64_MAX;
+    report_of(C)->attempt.eligibility = report_of(C)->rank_inputs.eligibility = ELIGIBILITY_NONE;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    (void)ms_until_transfer(0);
+    expect_target("c");
+}
+
 static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
 {
     (void)state;
@@ -489,6 +500,7 @@ int main(void)
         TR(so_does_one_that_derives_lost_blocks),
         TR(a_target_that_fails_does_not_hide_such_a_voter),
         TR(nor_does_a_target_that_has_had_its_attempt),
+        TR(if_that_voter_is_repaired_it_goes_first),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
