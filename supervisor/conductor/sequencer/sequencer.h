@@ -32,8 +32,8 @@ struct operation {
     uint64_t request_id; /* The ID of the request whose answer the current step awaits. */
     uint64_t deadline_ns;
     uint64_t begun_ns; /* When the operation began. A planned transfer resets this when its last block is committed. */
-    struct block_id l1_head; /* For NODE_CMD_START_ON_OWN_HEAD: op-node's L1 head when the command was sent. */
-    bool follows_stop;       /* This transfer has interrupted a stop that op-node had not answered yet. */
+    struct block_id l1_head;         /* For NODE_CMD_START_ON_OWN_HEAD: op-node's L1 head when the command was sent. */
+    enum sequencer_step interrupted; /* The unanswered step that this transfer has interrupted, or STEP_NONE. */
     struct leadership_transfer transfer;
 };
 

@@ -18,11 +18,11 @@ void sequencer_transfer(struct sequencer *q, const struct leadership_transfer *t
         running->admin_request_id = transfer->admin_request_id;
         return;
     }
-    const bool follows_stop = q->step == STEP_STOP;
+    const enum sequencer_step interrupted = q->step;
     sequencer_on_event(q, EVENT_CANCEL);
     bool is_planned = transfer->kind == TRANSFER_PLANNED && q->facts->now_ns < q->plan.block_due_ns;
     operation_begin(q, is_planned ? EVENT_WANT_PLANNED : EVENT_WANT_TRANSFER,
-                    &(struct operation){.transfer = *transfer, .follows_stop = follows_stop});
+                    &(struct operation){.transfer = *transfer, .interrupted = interrupted});
 }
 
 void sequencer_set_target(struct sequencer *q, const struct msg_transfer *target)
@@ -74,11 +74,12 @@ void stop_step_request(struct sequencer *q)
     const struct msg_node_cmd cmd = sequencer_make_command(q, NODE_CMD_STOP, stop_timeout_ms(q));
     /* A transfer does not stop the sequencer if op-node does not answer. The sequencer is then stopped later, when
      * op-node answers again. Nor does a transfer stop it on a paused conductor, where the operator controls the
-     * sequencer. */
-    bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && op_node_answers(&f->node) && facts_may_command(f) &&
-                     !facts_is_paused(f);
+     * sequencer. But only a stop makes healthd give up a start that is waiting for op-node. Otherwise op-node could
+     * recover, report an idle sequencer, and then be started on an old head while another node leads. */
+    const bool may_help = op_node_answers(&f->node) || q->operation.interrupted == STEP_START;
+    bool must_stop = f->node.sequencer >= SEQUENCER_MAY_RUN && may_help && facts_may_command(f) && !facts_is_paused(f);
     /* If a stop is still unanswered, an urgent transfer sends no second one, which would only queue behind it. */
-    if (q->operation.follows_stop && q->operation.transfer.kind != TRANSFER_PLANNED)
+    if (q->operation.interrupted == STEP_STOP && q->operation.transfer.kind != TRANSFER_PLANNED)
         must_stop = false;
     if (q->step == STEP_STOP_FIRST && !must_stop) {
         sequencer_on_event(q, EVENT_DONE);

@@ -290,6 +290,23 @@ static void test_unhealthy_leader_transfers_leadership(void **state)
     assert_int_equal(f->record.reason, READY_OK);
 }
 
+static void test_a_transfer_cancels_a_start_that_op_node_has_not_answered(void **state)
+{
+    (void)state;
+    fake_workers_up(f);
+    (void)fake_add_server(f, "b", READY_OK);
+    fake_set_head(f, 10);
+    fake_health(f, true, NODE_NO);
+    f->consensus.term = 1;
+    fake_leadership(f, 1, true, "a");
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_TAKEOVER);
+    fake_deliver(f, MSG_HEALTH, &(struct msg_health){.reason = HEALTH_NODE_UNREACHABLE, .is_full_check = 1});
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_STOP);
+    fake_run_ms(f, 500);
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
+}
+
 static void test_a_hanging_op_node_is_not_waited_for(void **state)
 {
     struct msg_health h = {.reason = HEALTH_NODE_UNREACHABLE,
@@ -525,6 +542,7 @@ int main(void)
         T(test_beside_a_live_sequencer),
         T(test_only_a_lost_leader_counts_as_a_failover),
         T(test_unhealthy_leader_transfers_leadership),
+        T(test_a_transfer_cancels_a_start_that_op_node_has_not_answered),
         T(test_a_hanging_op_node_is_not_waited_for),
         T(test_status_reports_go_with_the_pings),
         T(test_healthd_restarts_during_a_takeover),
