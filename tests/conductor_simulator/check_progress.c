@@ -64,8 +64,13 @@ static bool is_single_fault(const struct world *w, const struct host *able)
 {
     const struct truth *t = &w->truth;
     uint64_t faults = t->faults - t->calm_faults;
-    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
-        faults += h->truth.last_ms[FLAW_SLOW_DISK] >= t->settled_ms;
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        if (h->truth.last_ms[FLAW_SLOW_DISK] < t->settled_ms)
+            continue;
+        if (world_is_voter(h) && world_count_voters(w) <= 2) /* every quorum waits for that disk */
+            return false;
+        faults++;
+    }
     return t->settled_ms != 0 && able->truth.chance_ms <= t->settled_ms && faults <= 1 &&
            __builtin_popcount(t->unable_hosts) <= 1;
 }

@@ -123,19 +123,22 @@ static void begin_block(struct opnode *o)
     opnode_note_forkchoice(o);
 }
 
-/* The publisher and each receiver validate the timestamp against their own clock (p2p/gossip.go). */
+/* The publisher and each receiver validate the timestamp against their own clock, in whole seconds (p2p/gossip.go). */
+static bool is_valid_at(const struct sim_block *b, uint64_t wall_ms)
+{
+    return b->slot_ms + GOSSIP_AGE_MAX_MS >= wall_ms && b->slot_ms / 1000 <= (wall_ms + GOSSIP_AHEAD_MAX_MS) / 1000;
+}
+
 static bool passes_validation(const struct host *h, uint32_t block)
 {
-    uint64_t slot_ms = h->world->blocks[block].slot_ms, wall_ms = world_op_node_ms(h);
-    return slot_ms + GOSSIP_AGE_MAX_MS >= wall_ms && slot_ms <= wall_ms + GOSSIP_AHEAD_MAX_MS;
+    return is_valid_at(&h->world->blocks[block], world_op_node_ms(h));
 }
 
 static bool reaches_replica(const struct opnode *o, uint32_t block)
 {
     const struct world *w = o->host->world;
-    const uint64_t slot_ms = w->blocks[block].slot_ms, wall_ms = world_true_ms(w);
     return later(o->lonely_until_ms, o->host->loses_large_until_ms) <= w->now_ms && w->gossip_loss_percent < 100 &&
-           slot_ms + GOSSIP_AGE_MAX_MS >= wall_ms && slot_ms <= wall_ms + GOSSIP_AHEAD_MAX_MS;
+           is_valid_at(&w->blocks[block], world_true_ms(w));
 }
 
 static void gossip(struct opnode *o, uint32_t block)
