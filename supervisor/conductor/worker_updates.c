@@ -104,6 +104,9 @@ void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg)
     const bool is_awaited = sequencer_awaits(&c->sequencer, msg->request_id);
 
     result.text[TEXT_SIZE - 1] = '\0';
+    /* A health check that waits for a hung execution client can outlast a restart of op-node. */
+    if (result.verb == NODE_CMD_FOLLOW && result.rc == NODE_UNREACHABLE)
+        c->facts.node.was_unreachable = true;
     switch (result.verb) {
     case NODE_CMD_CHECK:
     case NODE_CMD_RESET:

@@ -17,10 +17,13 @@ enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns)
     if (t->repair_backoff_ms != 0)
         return VISIBLE_REPAIR_REPEATED;
     /* Suppose that many op-nodes restart in vain, just before the outage or again and again. A voter that an operator
-     * repairs later must not wait until each of them has had its attempt. */
+     * repairs later must not wait until each of them has had its attempt, nor an untried one for a second attempt. */
     const uint64_t ready_ns = t->first_ready_ns != 0 ? min_u64(t->first_ready_ns, t->ready_ns) : t->ready_ns;
-    const bool is_recent = now_ns < ready_ns + LIMIT_REPAIR_PRIORITY_MS * MS_NS;
-    return is_recent ? VISIBLE_REPAIR_FIRST : VISIBLE_REPAIR_EARLIER;
+    const uint64_t priority_end_ns = ready_ns + LIMIT_REPAIR_PRIORITY_MS * MS_NS;
+    if (now_ns < priority_end_ns)
+        return VISIBLE_REPAIR_FIRST;
+    const bool is_later_repair = t->ready_ns >= priority_end_ns;
+    return is_later_repair && attempt_is_extra(t) ? VISIBLE_REPAIR_REPEATED : VISIBLE_REPAIR_EARLIER;
 }
 
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)

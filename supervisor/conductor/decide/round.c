@@ -94,10 +94,16 @@ static bool is_cured(const struct survey *survey, const struct known_cluster *k)
     return (survey->results & result_bit(ATTEMPT_SLOW)) == 0 || !status_report_has_stale_head(leader);
 }
 
-static bool is_last_block_timely(const struct survey *survey, const struct known_cluster *k)
+static bool is_last_block_timely(const struct survey *survey, const struct facts *f)
 {
-    return survey->leader != NULL && survey->leader->report.attempt.first_sign == ATTEMPT_NONE &&
-           !status_report_has_stale_head(&survey->leader->report) && seems_published(survey, k);
+    if (survey->leader == NULL)
+        return false;
+
+    const struct msg_status_report *leader = &survey->leader->report;
+    /* A new round has forgotten the earlier results, and no follower can have missed its first block yet. */
+    const bool is_doubtful = f->round.last_backoff_ms != 0 && leader->failover.gossip != GOSSIP_RECEIVED;
+    return leader->attempt.first_sign == ATTEMPT_NONE && !status_report_has_stale_head(leader) && !is_doubtful &&
+           seems_published(survey, &f->cluster);
 }
 
 /* Returns whether the round rests on the word of a single follower that has had its attempt. Suppose that only B's P2P
@@ -149,7 +155,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     struct round_step step = {.outcome = ROUND_CONTINUES,
                               .next = f->round,
                               .has_timely_block =
-                                  f->progress.block_ns > r->block_ns && is_last_block_timely(&survey, &f->cluster)};
+                                  f->progress.block_ns > r->block_ns && is_last_block_timely(&survey, f)};
 
     observe(r, &survey, f);
     r->steady_ns = f->progress.steady_ns;

@@ -58,6 +58,10 @@ static void a_flapping_check_does_not_renew_the_priority(void **state)
     attempt_note_repair(&attempt);
     (void)follow(2 * S, ELIGIBILITY_FULL);
     assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_EARLIER);
+    lead(ATTEMPT_STALLED, 0);
+    attempt_note_repair(&attempt);
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_REPEATED);
 }
 
 static void a_repair_before_a_timely_block_was_not_in_vain(void **state)

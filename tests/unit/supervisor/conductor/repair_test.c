@@ -36,6 +36,17 @@ static void the_first_peer_is_a_repair_although_the_check_still_fails(void **sta
     expect_repair_at_next_check();
 }
 
+static void a_restart_that_only_a_command_noticed_is_a_repair(void **state)
+{
+    (void)state;
+    follow_b();
+    build_blocks(20, 1000);
+    fake_deliver(f, MSG_NODE_RESULT, &(struct msg_node_result){.verb = NODE_CMD_FOLLOW, .rc = NODE_UNREACHABLE});
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+    build_blocks(2, 1000);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
+}
+
 static void the_end_of_a_sync_is_a_repair(void **state)
 {
     const struct msg_health syncing = {
@@ -168,6 +179,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TR(the_first_peer_is_a_repair_although_the_check_still_fails),
+        TR(a_restart_that_only_a_command_noticed_is_a_repair),
         TR(the_end_of_a_sync_is_a_repair),
         TR(having_a_head_again_is_a_repair),
         TR(a_repair_lasts_until_a_follower_receives_the_blocks),
