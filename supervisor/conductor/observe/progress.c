@@ -23,6 +23,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     /* A leader is assessed only by its own blocks. */
     if (page->term != p->term) {
         p->term = page->term;
+        p->term_ns = now_ns;
         p->age_s = p->best_timestamp_s = p->pace_number = 0;
         p->on_time_commits = p->slow_blocks = p->on_time_blocks = 0;
     }
@@ -90,7 +91,7 @@ uint64_t progress_note_timestamp(struct progress *p, uint64_t timestamp, uint64_
 
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns)
 {
-    if (now_ns <= p->block_ns + 2 * block_time_ns)
+    if (now_ns <= max_u64(p->block_ns, p->term_ns) + 2 * block_time_ns)
         return;
     if (p->slow_after_ns != p->block_ns)
         p->slow_blocks++;
@@ -112,7 +113,8 @@ bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
      * single block cannot show that, because it may be the first one after catching up. */
     const bool keeps_lag = build_ms >= block_ms - block_ms / 8 && p->head.number > p->pace_number &&
                            progress_pace_ms(p) >= block_ms - block_ms / 32;
-    return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_blocks > 1 && (has_lost_time || keeps_lag)));
+    /* The time before a leader's first commit includes the election. */
+    return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_commits > 1 && (has_lost_time || keeps_lag)));
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

@@ -130,12 +130,36 @@ static void fall_behind(void)
     f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
 }
 
+static void commit_own_blocks(unsigned count, uint64_t every_ms)
+{
+    for (unsigned i = 0; i < count; i++) {
+        fake_run_ms(f, every_ms);
+        f->consensus.commits_total++;
+        build_blocks(1, 0);
+    }
+}
+
 static void a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter(void **state)
 {
     (void)state;
     fall_behind();
     report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    build_blocks(60, 750);
+    commit_own_blocks(60, 750);
+    assert_false(is_transferring());
+}
+
+static void an_election_is_no_slow_block_of_the_new_leader(void **state)
+{
+    (void)state;
+    follow_b();
+    fall_behind();
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    build_blocks(10, 750);
+    stay(1750, f->consensus.head.number, NODE_NO);
+    lead_again();
+    commit_own_blocks(1, 750);
+    assert_int_equal(f->record.attempt.first_sign, ATTEMPT_NONE);
+    commit_own_blocks(5, 750);
     assert_false(is_transferring());
 }
 
@@ -144,7 +168,7 @@ static void one_that_only_keeps_its_lag_yields(void **state)
     (void)state;
     fall_behind();
     report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    build_blocks(8, 1000);
+    commit_own_blocks(8, 1000);
     assert_true(is_transferring());
 }
 
@@ -157,6 +181,7 @@ static void one_that_commits_several_blocks_between_two_page_reads_stays(void **
         const uint64_t number = f->consensus.head.number + 6;
         fake_run_ms(f, 1200);
         f->more.unsafe_timestamp += 6;
+        f->consensus.commits_total += 6;
         fake_set_head(f, number);
         fake_heads(f, number, number, NODE_YES);
         assert_false(is_transferring());
@@ -188,6 +213,7 @@ int main(void)
         TR(a_repaired_voter_has_3_s_more_for_its_first_block),
         TR(outside_an_outage_it_has_the_usual_deadline),
         TR(a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter),
+        TR(an_election_is_no_slow_block_of_the_new_leader),
         TR(one_that_only_keeps_its_lag_yields),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
         TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
