@@ -37,6 +37,15 @@ static bool has_reported(const struct member_report *m)
     return m->derivation.current_l1 != 0 || m->retained_from == 0;
 }
 
+/* If two members use one op-node, one of them has a wrong --node.rpc, and nobody sees its own op-node. */
+static bool shares_op_node(const struct member_reports *all, const struct member_report *m)
+{
+    for (const struct member_report *other = all->of; other < all->of + all->count; other++)
+        if (other != m && other->is_recent && m->facts.node_id != 0 && other->facts.node_id == m->facts.node_id)
+            return true;
+    return false;
+}
+
 /* Collects the block sources of all members except the one with Raft ID `without_id`, which may be 0. */
 static struct sources find_sources(const struct discard_input *in, uint64_t without_id)
 {
@@ -55,7 +64,7 @@ static struct sources find_sources(const struct discard_input *in, uint64_t with
             if (s.best_safe == NULL || m->derived.number > s.best_safe->derived.number)
                 s.best_safe = m;
         }
-        if (!has_reported(m))
+        if (!has_reported(m) || shares_op_node(in->members, m))
             s.unreported = m;
         if (m->is_recent && m->retained_from != 0)
             s.retained_from = min_u64(s.retained_from, m->retained_from);
@@ -254,7 +263,10 @@ static void describe_sources(const struct discard_input *in, const struct source
     if (s->best_unsafe != NULL && cost->from_member == NODE_YES)
         append_text(cost, " The op-node of %.*s is at block %" PRIu64 ".", NAME_OF(s->best_unsafe),
                     s->best_unsafe->head.number);
-    if (s->unreported != NULL)
+    if (s->unreported != NULL && has_reported(s->unreported))
+        append_text(cost, " %.*s shares its op-node with another member, so an unseen op-node may have them.",
+                    NAME_OF(s->unreported));
+    else if (s->unreported != NULL)
         append_text(cost, " %.*s is down, starting or syncing, and may have them.", NAME_OF(s->unreported));
     else if (in->members == NULL)
         append_text(cost, " Other members and execution clients may have them.");

@@ -35,6 +35,14 @@ static void l1_and_retention_together_have_every_block(void **state)
     assert_true(cost.from_l1 == NODE_YES && cost.from_member == NODE_NO && cost.from_retention == NODE_YES);
 }
 
+static void a_shared_op_node_hides_another(void **state)
+{
+    (void)state;
+    members.of[0].facts.node_id = members.of[1].facts.node_id = 7;
+    expect((struct discard_input){.head = make_block(102, 1)}, COST_EXACT, 17, "shares its op-node");
+    assert_int_equal(cost.from_member, NODE_DONT_KNOW);
+}
+
 static void a_replay_ends_at_an_adopted_range(void **state)
 {
     (void)state;
@@ -97,9 +105,9 @@ static void removing_the_last_sequencer_loses_what_only_it_has(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(l1_and_retention_together_have_every_block),         T(a_replay_ends_at_an_adopted_range),
-        T(ancestry_decides_the_cost_of_another_head),          T(a_lost_log_tail_has_an_upper_bound_or_none),
-        T(removing_the_last_sequencer_loses_what_only_it_has),
+        T(l1_and_retention_together_have_every_block), T(a_shared_op_node_hides_another),
+        T(a_replay_ends_at_an_adopted_range),          T(ancestry_decides_the_cost_of_another_head),
+        T(a_lost_log_tail_has_an_upper_bound_or_none), T(removing_the_last_sequencer_loses_what_only_it_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
