@@ -46,7 +46,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         if (p->slow_after_ns != p->block_ns || new_blocks > 1)
             p->slow_blocks = 0;
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
-        p->last_build_ns = p->interval_ns / new_blocks;
+        p->last_build_ns = p->on_time_commits > 0 ? p->interval_ns / new_blocks : 0;
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
@@ -113,8 +113,7 @@ bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
      * single block cannot show that, because it may be the first one after catching up. */
     const bool keeps_lag = build_ms >= block_ms - block_ms / 8 && p->head.number > p->pace_number &&
                            progress_pace_ms(p) >= block_ms - block_ms / 32;
-    /* The time before a leader's first commit includes the election. */
-    return p->age_s != 0 && (p->slow_blocks > 0 || (p->on_time_commits > 1 && (has_lost_time || keeps_lag)));
+    return p->age_s != 0 && (p->slow_blocks > 0 || has_lost_time || keeps_lag);
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

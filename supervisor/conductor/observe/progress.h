@@ -13,7 +13,8 @@ struct progress {
     uint64_t moved_ns;    /* When the consensus head last changed in any way, or 0 if there has been no head. */
     uint64_t block_ns;    /* When the last block was committed. */
     uint64_t interval_ns; /* The time between the last two blocks, capped at the progress deadline. */
-    /* The share of `interval_ns` for one block, because the head may have risen by several. */
+    /* The share of `interval_ns` for one block, because the head may have risen by several. It is 0 for a leader's
+     * first blocks, whose interval includes the election. */
     uint64_t last_build_ns;
     /* The last time at which the followers with ELIGIBILITY_FULL had not all imported the consensus head, or there was
      * no such follower. */
