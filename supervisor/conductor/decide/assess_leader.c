@@ -241,6 +241,10 @@ static enum attempt_result find_result(const struct situation *s, const struct a
         return ATTEMPT_NONE;
     if (a->first_sign == ATTEMPT_UNPUBLISHED && has_had_time_to_publish(s, a))
         return ATTEMPT_UNPUBLISHED;
+    /* A leader that has returned for the backoff has had its attempt, so a repaired voter need not wait for another. */
+    if (s->round->repaired_ns != 0 && attempt_result_of(s->attempt, f) == ATTEMPT_UNPUBLISHED &&
+        a->gossip != GOSSIP_RECEIVED)
+        return ATTEMPT_UNPUBLISHED;
     /* It takes up to 12 s to be sure that blocks are unpublished or slow, and a repaired voter must not wait so long.
      */
     return f->now_ns >= round_repaired_turn_ns(s->round) ? a->first_sign : ATTEMPT_NONE;

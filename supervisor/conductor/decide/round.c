@@ -148,6 +148,18 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     track_since(&r->repaired_ns, survey->has_repaired_voter && !facts_is_halted(f), f->now_ns);
 }
 
+/* Returns how much of the backoff must pass. With seven sequencers that publish nothing, the attempts of the first
+ * round alone take most of a minute. A voter that was repaired just after its attempt must not wait for 30 s on top. */
+static uint64_t find_wait_ms(const struct round *r, const struct facts *f, enum attempt_result best,
+                             uint64_t backoff_ms)
+{
+    if (best != ATTEMPT_UNPUBLISHED || f->round.last_backoff_ms != 0)
+        return backoff_ms;
+
+    const uint64_t left_ms = saturating_sub(2 * backoff_ms, r->attempted_ns / MS_NS);
+    return min_u64(backoff_ms, max_u64(left_ms, LIMIT_BACKOFF_FIRST_MS));
+}
+
 struct round_step round_update(struct round *r, const struct facts *f, enum attempt_result own)
 {
     const struct survey survey = take_survey(f, own);
@@ -178,8 +190,8 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     if (best == ATTEMPT_SLOW && !is_seen_slowly)
         backoff_ms = min_u64(backoff_ms, max_u64(UINT64_C(2) * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
     /* Attempts can go on without helping or failing, as during a halt. The other voters' results still expire. */
-    const bool is_over =
-        r->is_attempting ? r->attempted_ns >= LIMIT_ROUND_MAX_MS * MS_NS : r->waited_ns >= backoff_ms * MS_NS;
+    const bool is_over = r->is_attempting ? r->attempted_ns >= LIMIT_ROUND_MAX_MS * MS_NS
+                                          : r->waited_ns >= find_wait_ms(r, f, best, backoff_ms) * MS_NS;
     if (!is_over)
         return step;
 

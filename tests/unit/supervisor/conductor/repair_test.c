@@ -188,6 +188,23 @@ static void one_that_commits_several_blocks_between_two_page_reads_stays(void **
     }
 }
 
+static void a_leader_that_has_published_nothing_before_yields_at_once(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_MISSING);
+    report_gossip(C, GOSSIP_MISSING);
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    report_attempt(C, ATTEMPT_STALLED, 2);
+    build_blocks(6, 1000);
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_gossip(C, GOSSIP_UNKNOWN);
+    build_blocks(1, 1000);
+    report_attempt(C, ATTEMPT_NONE, 2);
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    assert_in_range(ms_until_transfer(1000), 0, 2000);
+    expect_target("c");
+}
+
 static void a_repaired_voter_ends_the_grace_at_the_safe_lag(void **state)
 {
     (void)state;
@@ -216,6 +233,7 @@ int main(void)
         TR(an_election_is_no_slow_block_of_the_new_leader),
         TR(one_that_only_keeps_its_lag_yields),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
+        TR(a_leader_that_has_published_nothing_before_yields_at_once),
         TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
     };
     return cmocka_run_group_tests_name("repair", tests, NULL, NULL);
