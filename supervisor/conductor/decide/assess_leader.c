@@ -242,8 +242,9 @@ static enum attempt_result find_result(const struct situation *s, const struct a
     if (a->first_sign == ATTEMPT_UNPUBLISHED && has_had_time_to_publish(s, a))
         return ATTEMPT_UNPUBLISHED;
     /* A leader that has returned for the backoff has had its attempt, so a repaired voter need not wait for another. */
-    if (s->round->repaired_ns != 0 && attempt_result_of(s->attempt, f) == ATTEMPT_UNPUBLISHED &&
-        a->gossip != GOSSIP_RECEIVED)
+    const bool has_returned =
+        attempt_result_of(s->attempt, f) == ATTEMPT_UNPUBLISHED && s->attempt->term != f->cluster.led_term;
+    if (has_returned && s->round->repaired_ns != 0 && a->gossip != GOSSIP_RECEIVED)
         return ATTEMPT_UNPUBLISHED;
     /* It takes up to 12 s to be sure that blocks are unpublished or slow, and a repaired voter must not wait so long.
      */

@@ -196,6 +196,8 @@ static void a_leader_that_has_published_nothing_before_yields_at_once(void **sta
     report_attempt(B, ATTEMPT_STALLED, 2);
     report_attempt(C, ATTEMPT_STALLED, 2);
     build_blocks(6, 1000);
+    follow_b();
+    lead_again();
     report_gossip(B, GOSSIP_UNKNOWN);
     report_gossip(C, GOSSIP_UNKNOWN);
     build_blocks(1, 1000);
