@@ -63,15 +63,24 @@ static const char *describe_head(const struct world *w)
     return text;
 }
 
-/* A slow reset is a fault, and ends only by itself. */
+/* A slow reset is a fault, and ends only by itself. So is a batch of another branch, which takes effect when a quorum
+ * has derived it. */
 static uint64_t find_end_of_faults(struct world *w, uint64_t begin)
 {
-    begin = later(begin, w->operator.chose_ms);
+    begin = later(begin, later(w->operator.chose_ms, w->derived_move_ms));
     for (unsigned i = 0; i < w->host_count; i++)
         begin = later(begin, later(w->hosts[i].opnode.slow_until_ms, w->hosts[i].opnode.heavy.busy_until_ms));
     if (truth_head_ms(w) > w->last_acked_ms + w->block_time_ms)
         w->future_head_ms = truth_head_ms(w);
     return later(begin, w->future_head_ms);
+}
+
+/* If no endpoint can prove a reorg, only op-nodes that have rewound show it. In follow mode, each must lead for that,
+ * which can take several rounds. */
+static bool awaits_evidence(const struct world *w, uint64_t begin)
+{
+    return !block_is_good(w, w->chain_head) && !operator_is_needless(w) &&
+           w->now_ms <= begin + check_liveness_longest_ms(w);
 }
 
 /* A look at everything costs more than a step, so it is not taken after each. */
@@ -83,12 +92,14 @@ static void run_a_little(struct world *w)
 
 void expect_progress(struct world *w, uint64_t blocks)
 {
-    uint64_t begin = w->now_ms, target = w->acked_count + blocks;
+    uint64_t begin = w->now_ms, awaited_ms = 0, target = w->acked_count + blocks;
     for (world_wake(w); w->acked_count < target; world_step(w)) {
-        /* The evidence for such a move needs a new L1 block, which an op-node that polls sees up to a block later. */
-        const uint64_t evidence_ms = w->derived_move_ms > begin ? 2 * w->l1.block_time_ms : 0;
-        if (w->now_ms <= begin + RESUME_MS || w->now_ms <= find_end_of_faults(w, begin) + RESUME_MS + evidence_ms)
+        if (w->now_ms <= begin + RESUME_MS || w->now_ms <= find_end_of_faults(w, later(begin, awaited_ms)) + RESUME_MS)
             continue;
+        if (awaits_evidence(w, begin)) {
+            awaited_ms = w->now_ms;
+            continue;
+        }
         describe(w);
         world_fail(w, "nothing is sequenced %d ms after the last fault: %s", RESUME_MS, describe_head(w));
     }

@@ -191,16 +191,18 @@ static void one_that_commits_several_blocks_between_two_page_reads_stays(void **
 static void a_leader_that_has_published_nothing_before_yields_at_once(void **state)
 {
     (void)state;
+    commit_own_blocks(6, 1000);
     report_gossip(B, GOSSIP_MISSING);
     report_gossip(C, GOSSIP_MISSING);
-    report_attempt(B, ATTEMPT_STALLED, 2);
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
     report_attempt(C, ATTEMPT_STALLED, 2);
-    build_blocks(6, 1000);
+    commit_own_blocks(6, 1000);
     follow_b();
     lead_again();
     report_gossip(B, GOSSIP_UNKNOWN);
     report_gossip(C, GOSSIP_UNKNOWN);
     build_blocks(1, 1000);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
     report_attempt(C, ATTEMPT_NONE, 2);
     report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
     assert_in_range(ms_until_transfer(1000), 0, 2000);
