@@ -139,6 +139,7 @@ static void recur(struct host *h)
 void faults_run_recurring(struct world *w, uint64_t ms)
 {
     for (const uint64_t end_ms = w->now_ms + ms; w->now_ms < end_ms;) {
+        liveness_try_healing(w);
         for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
             recur(h);
             if (h->cons.frozen_until_ms == NEVER) /* real connections do not queue without limit either */

@@ -3,11 +3,16 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #define LOOK_MS 100
 #define ASK_AGAIN_MS 3000
 #define LEADER_BLOCKS 2
 #define START_MS 60000
+#define COPY_PERIOD_MS UINT64_C(1500)
+#define COPIES_PER_PERIOD 15
+#define COPY_LIMIT_S 120
 
 static bool is_sequencer(const struct host *h)
 {
@@ -92,7 +97,40 @@ static void set_flags(struct world *w)
     }
 }
 
-void liveness_run(struct world *w)
+static void heal_soon(struct world *w)
+{
+    w->liveness.heals_often = false;
+    faults_run_recurring(w, dice_below(&w->dice, COPY_PERIOD_MS));
+    check_liveness(w, heal_quorum(w));
+}
+
+/* Most of a run is history, and most failures depend on the moment of the healing. A silent copy of the process
+ * therefore tries that moment. If the copy fails, the run itself does the same, and so reports the failure. */
+void liveness_try_healing(struct world *w)
+{
+    struct liveness *l = &w->liveness;
+    int status;
+    if (!l->heals_often || w->now_ms < l->copy_ms || !replica_has_outage(w))
+        return;
+    l->copy_ms = w->now_ms + (COPY_PERIOD_MS << 2 * (l->copies++ / COPIES_PER_PERIOD));
+    fflush(stdout);
+    const pid_t pid = fork();
+    if (pid == 0) {
+        if (freopen("/dev/null", "w", stdout) == NULL)
+            _exit(1);
+        alarm(COPY_LIMIT_S);
+        heal_soon(w);
+        _exit(0);
+    }
+    if (pid < 0 || waitpid(pid, &status, 0) != pid)
+        world_fail(w, "a copy of the run cannot be started");
+    if (status == 0)
+        return;
+    heal_soon(w);
+    world_fail(w, "a copy of the run has failed, but the run itself has not");
+}
+
+void liveness_run(struct world *w, bool heals_often)
 {
     w->liveness.is_on = true;
     set_flags(w);
@@ -103,7 +141,9 @@ void liveness_run(struct world *w)
         if (w->now_ms > end_ms)
             world_fail(w, "the new cluster builds no timely blocks");
     w->playing = "liveness";
+    w->liveness.heals_often = heals_often;
     faults_run_history(w);
+    w->liveness.heals_often = false;
     check_liveness(w, heal_quorum(w));
     heal_everything(w);
     expect_all_ready(w);

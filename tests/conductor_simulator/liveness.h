@@ -46,6 +46,9 @@ struct repairs {
 
 struct liveness {
     bool is_on;
+    bool heals_often;    /* --heal-often, while the history lasts */
+    unsigned copies;     /* how many copies of the run have been healed */
+    uint64_t copy_ms;    /* when the next one is due */
     struct host *healed; /* the sequencer; NULL before it is healed, and after everything is */
     unsigned quorum;     /* the hosts whose conductors and links were healed, with a bit for each */
     struct recurring_fault recurring[NETWORK_NODES_MAX];
@@ -56,7 +59,9 @@ struct liveness {
 };
 
 /* ---- liveness.c ---- */
-void liveness_run(struct world *w);
+void liveness_run(struct world *w, bool heals_often);
+/* With --heal-often, checks now and then what would happen if the history ended here. */
+void liveness_try_healing(struct world *w);
 void liveness_add_counts(struct liveness_counts *sum, const struct liveness_counts *more);
 void liveness_print_counts(const struct liveness_counts *counts);
 

@@ -11,7 +11,8 @@
 
 static const char USAGE[] =
     "usage: conductor_sim [--seeds N] [--from M] [--jobs N] [--keep-going] [--like KIND] [--stable-l1] [--verbose]\n"
-    "                     [--scenario NAME | --liveness]\n"
+    "                     [--scenario NAME | --liveness [--heal-often]]\n"
+    "  --heal-often  also heals a copy of the run at many moments of each outage, which finds rare failures sooner\n"
     "  --jobs        runs so many processes\n"
     "  --keep-going  goes on after a failure, and lists the failed seeds by message\n"
     "  --like        the kind of all clients: " QUIRKS_NAMES ". op-node, the default, mixes in follow\n"
@@ -46,6 +47,8 @@ static bool parse(int argc, char **argv, struct run_options *o)
             o->scenario = argv[++i];
         else if (strcmp(argv[i], "--liveness") == 0)
             o->liveness = true;
+        else if (strcmp(argv[i], "--heal-often") == 0)
+            o->heals_often = true;
         else if (strcmp(argv[i], "--keep-going") == 0)
             o->keep_going = true;
         else if (strcmp(argv[i], "--stable-l1") == 0)
@@ -55,6 +58,8 @@ static bool parse(int argc, char **argv, struct run_options *o)
         else
             return false;
     }
+    if (o->heals_often && !o->liveness)
+        return false;
     return o->like != NULL && o->jobs >= 1 && o->jobs <= JOBS_MAX && !(o->liveness && o->scenario != NULL);
 }
 

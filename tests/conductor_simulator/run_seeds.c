@@ -90,7 +90,7 @@ static void run_seed(const struct run_options *options, uint64_t seed, struct to
     uint64_t begin_ms = w->now_ms;
     w->l1.is_stable = options->stable_l1;
     if (options->liveness)
-        liveness_run(w);
+        liveness_run(w, options->heals_often);
     else
         scenarios_run(w, chosen);
     struct totals t = {.seeds = 1,
@@ -208,7 +208,7 @@ int run_seeds(const struct run_options *options)
     if (options->scenario != NULL)
         snprintf(scenario_flag, sizeof scenario_flag, " --scenario '%s'", options->scenario);
     if (options->liveness)
-        snprintf(scenario_flag, sizeof scenario_flag, " --liveness");
+        snprintf(scenario_flag, sizeof scenario_flag, " --liveness%s", options->heals_often ? " --heal-often" : "");
     is_quiet = options->keep_going && !options->verbose;
     if (options->jobs == 1 && !options->keep_going)
         work(options, board, board->jobs);

@@ -13,7 +13,7 @@ struct run_options {
     uint64_t seeds, from, jobs;
     const struct quirks *like;
     const char *scenario; /* NULL: each seed chooses one */
-    bool liveness, keep_going, stable_l1, verbose;
+    bool liveness, heals_often, keep_going, stable_l1, verbose;
 };
 
 /* Returns the exit code. */
