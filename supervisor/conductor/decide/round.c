@@ -148,12 +148,15 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     track_since(&r->repaired_ns, survey->has_repaired_voter && !facts_is_halted(f), f->now_ns);
 }
 
-/* Returns how much of the backoff must pass. With seven sequencers that publish nothing, the attempts of the first
- * round alone take most of a minute. A voter that was repaired just after its attempt must not wait for 30 s on top. */
-static uint64_t find_wait_ms(const struct round *r, const struct facts *f, enum attempt_result best,
+/* Returns how much of the backoff must pass. Suppose that six of seven sequencers stall, and the last publishes
+ * nothing. The first round's attempts then take most of a minute. A voter that was repaired just after its own must not
+ * wait for 30 s on top. */
+static uint64_t find_wait_ms(const struct round *r, const struct facts *f, const struct survey *survey,
                              uint64_t backoff_ms)
 {
-    if (best != ATTEMPT_UNPUBLISHED || f->round.last_backoff_ms != 0)
+    const bool follows_stalls =
+        survey->leader_result == ATTEMPT_UNPUBLISHED && (survey->results & result_bit(ATTEMPT_STALLED)) != 0;
+    if (!follows_stalls || f->round.last_backoff_ms != 0)
         return backoff_ms;
 
     const uint64_t left_ms = saturating_sub(2 * backoff_ms, r->attempted_ns / MS_NS);
@@ -191,7 +194,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
         backoff_ms = min_u64(backoff_ms, max_u64(UINT64_C(2) * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
     /* Attempts can go on without helping or failing, as during a halt. The other voters' results still expire. */
     const bool is_over = r->is_attempting ? r->attempted_ns >= LIMIT_ROUND_MAX_MS * MS_NS
-                                          : r->waited_ns >= find_wait_ms(r, f, best, backoff_ms) * MS_NS;
+                                          : r->waited_ns >= find_wait_ms(r, f, &survey, backoff_ms) * MS_NS;
     if (!is_over)
         return step;
 

@@ -38,11 +38,21 @@ static void the_first_leader_stays_for_30_s(void **state)
 static void long_attempts_shorten_that_backoff(void **state)
 {
     (void)state;
-    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(B, ATTEMPT_STALLED, 2);
     report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
     build_blocks(50, 1000);
     miss_gossip();
     assert_in_range(ms_until_transfer(1000), 10000, 12000);
+}
+
+static void but_only_if_one_of_them_has_stalled(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
+    build_blocks(50, 1000);
+    miss_gossip();
+    assert_in_range(ms_until_transfer(1000), 30000, 32000);
 }
 
 static void a_repaired_voter_does_not_wait_for_five_missed_blocks(void **state)
@@ -272,6 +282,7 @@ int main(void)
         TR(the_first_leader_returns_if_nobody_publishes),
         TR(the_first_leader_stays_for_30_s),
         TR(long_attempts_shorten_that_backoff),
+        TR(but_only_if_one_of_them_has_stalled),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
