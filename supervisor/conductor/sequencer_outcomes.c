@@ -110,7 +110,7 @@ void conductor_on_outcome(void *ctx, const struct outcome *o)
         position_note_own_head_start(&c->facts.position, &o->operation->l1_head);
         return;
     case OUTCOME_REPLAYED:
-        tenure_note(&c->tenure, TENURE_PROGRESSED, c->facts.now_ns);
+        tenure_note_replay(&c->tenure, o->node->head.number, c->facts.now_ns);
         return;
     case OUTCOME_STOP:
         on_stop_outcome(c, o);

@@ -71,6 +71,7 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
      * LIMIT_RESPONSE_MS before it tries again. The leader's deadlines therefore restart with that delay. */
     case TENURE_HEAD_REPLACED:
         restart_deadlines(&t->term, now_ns + LIMIT_RESPONSE_MS * MS_NS);
+        t->term.replayed_number = 0;
         t->failures = 0;
         break;
     case TENURE_HELPED:
@@ -80,6 +81,15 @@ void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns)
         t->term.grace_ns = now_ns + LIMIT_RECOVERY_MS * MS_NS;
         break;
     }
+}
+
+void tenure_note_replay(struct tenure *t, uint64_t number, uint64_t now_ns)
+{
+    /* An op-node on a wrong L1 fork rewinds after each start, and gets the same blocks again. That is no progress. */
+    if (number <= t->term.replayed_number)
+        return;
+    t->term.replayed_number = number;
+    tenure_note(t, TENURE_PROGRESSED, now_ns);
 }
 
 /* Returns whether this leader's op-node is resetting, and no other voter's op-node has a head to build on either. */

@@ -12,6 +12,7 @@ struct term {
     uint64_t began_ns;                 /* When the term began, or an operator last chose this leader. */
     uint64_t from_ns;                  /* The time from which the leader's deadlines count. */
     uint64_t grace_ns;                 /* Until this time, a leader that is catching up does not time out. */
+    uint64_t replayed_number;          /* The highest block that a partial replay has reached. */
     uint64_t recovering_ns;            /* When op-node was last resetting or catching up (ACTIVITY_RECOVERING). */
     uint64_t building_ns;              /* Since when op-node has been continuously building the next block. */
     uint64_t round;                    /* The round in which this attempt began, even if it continues into the next. */
@@ -68,6 +69,8 @@ void tenure_end(struct tenure *t, uint64_t now_ns);
  * `start_ms` that a client with slow status calls may need for it. A longer start has waited for an import. */
 uint64_t tenure_building_since_ns(const struct tenure *t, uint64_t start_ms);
 void tenure_note(struct tenure *t, enum tenure_event event, uint64_t now_ns);
+/* Notes that a start has replayed part of the missing blocks, up to block `number`. */
+void tenure_note_replay(struct tenure *t, uint64_t number, uint64_t now_ns);
 /* Updates the state of the current term. Call this after each assess(). `outranked` has the
  * CRITERION_BIT()s on which another voter ranks higher. */
 void tenure_update(struct tenure *t, const struct facts *f, const struct assessment *a, unsigned outranked);

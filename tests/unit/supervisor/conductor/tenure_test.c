@@ -108,6 +108,20 @@ static void a_failed_target_comes_last_until_another_node_has_led(void **state)
     assert_int_equal(t.term.failed_targets, 0);
 }
 
+static void replaying_the_same_blocks_again_is_no_progress(void **state)
+{
+    (void)state;
+    struct tenure t = {0};
+    tenure_begin_elected(&t, THEN);
+    tenure_note_replay(&t, 128, THEN + S);
+    const uint64_t grace_ns = t.term.grace_ns;
+    assert_true(grace_ns > THEN + S);
+    tenure_note_replay(&t, 128, THEN + 2 * S);
+    assert_int_equal(t.term.grace_ns, grace_ns);
+    tenure_note_replay(&t, 256, THEN + 3 * S);
+    assert_int_equal(t.term.grace_ns, grace_ns + 2 * S);
+}
+
 static void a_target_that_never_led_comes_last_in_the_next_term(void **state)
 {
     (void)state;
@@ -128,6 +142,7 @@ int main(void)
         cmocka_unit_test(a_failure_is_remembered_for_ten_minutes_of_blocks),
         cmocka_unit_test(a_lost_election_is_no_failure),
         cmocka_unit_test(a_failed_target_comes_last_until_another_node_has_led),
+        cmocka_unit_test(replaying_the_same_blocks_again_is_no_progress),
         cmocka_unit_test(a_target_that_never_led_comes_last_in_the_next_term),
         cmocka_unit_test(a_deadline_never_moves_back),
         cmocka_unit_test(failed_targets_come_last_until_all_have_failed),
