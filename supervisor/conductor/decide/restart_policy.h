@@ -35,7 +35,8 @@ struct hang_restarts {
 
 struct restart_decision restart_policy_for_fault(const struct facts *f, const struct last_restart *last);
 struct restart_decision restart_policy_for_hang(const struct facts *f, const struct hang_restarts *restarts);
-/* Call this if the node's attempt has stalled, and op-node has not been restarted for this reason in this round. */
+/* Call this if the node's attempt has stalled or it is repaired during a stall, until op-node has been restarted for
+ * this reason in this round. */
 struct restart_decision restart_policy_for_discarded(const struct facts *f);
 struct hang_restarts restart_policy_count_hang(struct hang_restarts before, uint64_t now_ns);
 /* Returns whether op-node must be killed before it receives the error of a failed commit, because it would gossip the
