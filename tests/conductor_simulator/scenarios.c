@@ -421,6 +421,7 @@ static const struct scenario SCENARIOS[] = {
     {"a rewind among rejected starts", scenario_rewind_among_rejected_starts, 0, true},
     {"a return of L1 among rejected starts", scenario_return_among_rejected_starts, 0, true},
     {"a restart loop", scenario_restart_loop, 0, false},
+    {"restart loops with failed signers", scenario_unpublished_restart_loops, 0, false},
     {"many faults", scenario_many_faults, SHARES, false},
 };
 

@@ -1,5 +1,5 @@
-/* Every restart is a visible repair, which earns an attempt. A loop of them must not keep a slow block from finishing.
- */
+/* Every restart is a visible repair, which earns an attempt. A loop of them must not keep a slow block from finishing,
+ * nor a healthy voter from leading. */
 #include "tests/conductor_simulator/opnode_internal.h"
 #include "tests/conductor_simulator/scenarios.h"
 
@@ -8,6 +8,8 @@
 #define BLOCK_MS 20000
 /* The backoffs of 5, 10, 20 and 40 s, and the attempts between them. Any of them may be spoilt by the restarts. */
 #define STALL_MAX_MS 300000
+/* The bound of the liveness mode for an outage that has only just begun. */
+#define UNPUBLISHED_MAX_MS 60000
 
 static void restart(struct host *h, bool includes_conductor, uint64_t down_ms)
 {
@@ -39,6 +41,31 @@ void scenario_restart_loop(struct world *w)
             world_fail(w, "a block of %d ms is never finished: %s", BLOCK_MS, w->playing);
         restart(looping, includes_conductor, down_ms);
         run_ms(w, period_ms);
+    }
+    faults_end(w, false);
+    expect_settled(w);
+    w->liveness.is_on = false;
+}
+
+/* Two op-nodes with failed signers restart in turn, each before a follower can be sure that it publishes nothing. */
+void scenario_unpublished_restart_loops(struct world *w)
+{
+    struct host *looping[2] = {expect_calm(w)};
+    looping[1] = scenarios_find_other_sequencer(w, looping[0]);
+    if (truth_count_sequencers(w) < 3)
+        return;
+    const uint64_t turn_ms = 2000 + dice_below(&w->dice, 3 * w->block_time_ms);
+    const uint64_t begin_ms = w->now_ms;
+
+    w->liveness.is_on = true; /* The rules about progress and transfers do not allow for restart loops. */
+    faults_hit(looping[0], HOST_SIGNER_FAILS, NEVER);
+    faults_hit(looping[1], HOST_SIGNER_FAILS, NEVER);
+    restart(looping[1], false, 50);
+    for (unsigned turn = 0; w->replica.published_ms <= begin_ms + w->block_time_ms; turn++) {
+        if (w->now_ms > begin_ms + UNPUBLISHED_MAX_MS)
+            world_fail(w, "no block is published for %d ms beside a healthy voter", UNPUBLISHED_MAX_MS);
+        run_ms(w, turn_ms);
+        restart(looping[turn % 2], false, 50);
     }
     faults_end(w, false);
     expect_settled(w);

@@ -32,7 +32,6 @@ struct survey {
     enum attempt_result leader_result;
     unsigned results, follower_results; /* The result_bit()s that all members report, and all but the leader. */
     bool has_repaired_voter;
-    bool has_miss; /* A follower has missed the leader's last block, although it could receive it. */
 };
 
 /* A leader with an earlier release reports no attempt. It counts as having failed, so that the backoff runs. */
@@ -47,8 +46,7 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
 {
     const struct known_cluster *k = &f->cluster;
     struct survey survey = {.results = result_bit(own),
-                            .has_repaired_voter = rank_find_way_to_repaired_voter(k) != NULL,
-                            .has_miss = gossip_has_any_miss(k)};
+                            .has_repaired_voter = rank_find_way_to_repaired_voter(k) != NULL};
 
     if (cluster_is_led_here(k)) {
         survey.leader = cluster_find_member(k, k->self_id);
@@ -72,10 +70,15 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
     return survey;
 }
 
+/* It is not enough that no follower has missed a block yet. Suppose that A and B have failed signers, and that their
+ * op-nodes restart in turn every few seconds. Each attempt would seem to end the outage, so each restart would be a
+ * first repair, and a healthy C would never lead. Only a chain that is catching up needs no receipt, because its
+ * followers replay blocks without waiting for gossip. */
 static bool seems_published(const struct survey *survey, const struct known_cluster *k)
 {
     const uint64_t gossip = survey->leader->report.failover.gossip;
-    const bool needs_receipt = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0 || survey->has_miss;
+    const bool needs_receipt = !status_report_has_stale_head(&survey->leader->report) ||
+                               (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
     /* If nobody could confirm the blocks, the round would never end, and this leader's next fault would count as a
      * repair in vain. */
     return gossip == GOSSIP_RECEIVED || (gossip != GOSSIP_MISSING && !(needs_receipt && gossip_can_be_confirmed(k)));
@@ -100,9 +103,7 @@ static bool is_last_block_timely(const struct survey *survey, const struct facts
         return false;
 
     const struct msg_status_report *leader = &survey->leader->report;
-    /* A new round has forgotten the earlier results, and no follower can have missed its first block yet. */
-    const bool is_doubtful = f->round.last_backoff_ms != 0 && leader->failover.gossip != GOSSIP_RECEIVED;
-    return leader->attempt.first_sign == ATTEMPT_NONE && !status_report_has_stale_head(leader) && !is_doubtful &&
+    return leader->attempt.first_sign == ATTEMPT_NONE && !status_report_has_stale_head(leader) &&
            seems_published(survey, &f->cluster);
 }
 

@@ -44,7 +44,7 @@ enum round_outcome {
 struct round_step {
     enum round_outcome outcome;
     struct round_id next; /* The round that the cluster is in from now on. */
-    /* A block has just been committed, the head is not stale, and there is no sign that the block was not published.
+    /* A block has just been committed, the head is not stale, and a follower receives the blocks, if any could.
      * The round can go on all the same, as on a chain that is only beginning to fall behind. */
     bool has_timely_block;
     /* With ROUND_HELPED: whether a follower receives the leader's blocks, and whether the chain still catches up. */

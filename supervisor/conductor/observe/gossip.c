@@ -152,14 +152,6 @@ unsigned gossip_count_missing(const struct known_cluster *k)
     return count;
 }
 
-bool gossip_has_any_miss(const struct known_cluster *k)
-{
-    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
-        if (s->report.attempt.misses != 0 && could_receive(k, s))
-            return true;
-    return false;
-}
-
 bool gossip_can_be_confirmed(const struct known_cluster *k)
 {
     for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)

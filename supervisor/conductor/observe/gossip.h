@@ -63,8 +63,6 @@ struct gossip_verdict {
 void gossip_update_verdict(struct gossip_verdict *v, const struct known_cluster *k, uint64_t block_ms);
 /* Returns how many followers, including this node, miss the leader's blocks although they could receive them. */
 unsigned gossip_count_missing(const struct known_cluster *k);
-/* Returns whether such a follower has missed at least the last block. */
-bool gossip_has_any_miss(const struct known_cluster *k);
 /* Returns whether any follower has a working op-node that could receive the leader's blocks. */
 bool gossip_can_be_confirmed(const struct known_cluster *k);
 
