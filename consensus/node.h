@@ -14,6 +14,7 @@
 #include "consensus/membership/member_changes.h"
 #include "consensus/publish_status.h"
 #include "consensus/rewind/rewind.h"
+#include "consensus/silent_supervisor.h"
 #include "consensus/transfer/last_block.h"
 #include "consensus/transfer/transfer_leadership.h"
 #include "shared/worker/worker.h"
@@ -73,6 +74,9 @@ struct node {
 
     /* Written by publish_status.c. */
     struct publisher publisher;
+
+    /* Written by silent_supervisor.c. */
+    struct silent_supervisor silent_supervisor;
 };
 
 /* ---- the process (node.c) ---- */

@@ -2,7 +2,6 @@
  * that the conductor simulator can run it in virtual time. */
 #include "consensus/node.h"
 
-#include "consensus/silent_supervisor.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
@@ -119,7 +118,7 @@ void node_publish_changes(struct node *n)
     uint64_t now_ms = clock_mono_ms();
     run_backfill(n, now_ms);
     /* The check for a hung supervisor runs here and not in node_tick, whose next call may be far away. */
-    silent_supervisor_tick(&n->core, now_ms);
+    silent_supervisor_tick(&n->core, &n->silent_supervisor, now_ms);
     /* While this node is paused, every iteration checks whether all members are paused (a halt by pausing). The halt
      * must reach the log as soon as the last member is paused, because a member may be restarted right afterwards,
      * which would end its pause. */

@@ -79,7 +79,7 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, const stru
     return is_unconfirmed && !has_any_follower_timely_blocks(core, now_ms);
 }
 
-void silent_supervisor_tick(struct core *core, uint64_t now_ms)
+void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent, uint64_t now_ms)
 {
     struct driver_view view = core_view(core);
     struct msg_status_report own;
@@ -95,12 +95,14 @@ void silent_supervisor_tick(struct core *core, uint64_t now_ms)
     const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
     if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, &own, age_ms, now_ms)))
         return;
-    /* No transfer can succeed while the last entry does not reach the target. */
-    if (driver_is_replication_overdue(core->driver, now_ms, target_id)) {
+    /* A link can bring the target's reports and still lose what this leader sends, so every further transfer could fail
+     * too. A step-down asks another voter to campaign if the target does not answer. */
+    if (silent->transfer_term == view.term) {
         if (driver_step_down(core->driver, now_ms, target_id) == 0)
-            LOG_WARN("The supervisor does not respond, and log entries do not reach the other voters: stepping down",
+            LOG_WARN("The supervisor does not respond, and the transfer of leadership did not succeed: stepping down",
                      LOG_U("silent_ms", age_ms));
     } else if (driver_transfer(core->driver, now_ms, target_id, false) == 0) {
+        silent->transfer_term = view.term;
         LOG_WARN("The supervisor does not respond: transferring leadership to another voter",
                  LOG_U("silent_ms", age_ms));
     }

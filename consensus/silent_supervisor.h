@@ -6,9 +6,13 @@
 
 struct core;
 
+struct silent_supervisor {
+    uint64_t transfer_term; /* The last term in which this module began a transfer, or 0. */
+};
+
 /* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node uses the longest campaign
  * delay, so that another voter wins an election. If this node leads and users get no timely blocks, it also
- * transfers leadership to the most eligible voter. */
-void silent_supervisor_tick(struct core *core, uint64_t now_ms);
+ * transfers leadership to the most eligible voter, and steps down if that fails. */
+void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent, uint64_t now_ms);
 
 #endif

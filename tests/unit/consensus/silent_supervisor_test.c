@@ -27,7 +27,7 @@ static struct {
     struct driver_view view;
     enum campaign_delay turn;
     uint64_t target_id, step_down_id;
-    bool is_overdue;
+    struct silent_supervisor silent;
 } f;
 
 /* ---- in place of what silent_supervisor.c stands on ---- */
@@ -74,12 +74,6 @@ int driver_transfer(struct driver *d, uint64_t now_ms, uint64_t id, bool asked)
     return 0;
 }
 
-bool driver_is_replication_overdue(const struct driver *d, uint64_t now_ms, uint64_t peer_id)
-{
-    (void)d, (void)now_ms, (void)peer_id;
-    return f.is_overdue;
-}
-
 int driver_step_down(struct driver *d, uint64_t now_ms, uint64_t target_id)
 {
     (void)d, (void)now_ms;
@@ -107,10 +101,12 @@ static int setup(void **state)
     return 0;
 }
 
+/* Returns the target of the first transfer in a new term, or 0 if there is none. */
 static uint64_t find_target(uint64_t now_ms)
 {
     f.target_id = 0;
-    silent_supervisor_tick(&f.core, now_ms);
+    f.view.term++;
+    silent_supervisor_tick(&f.core, &f.silent, now_ms);
     return f.target_id;
 }
 
@@ -125,11 +121,15 @@ static void test_a_leader_that_nobody_starts(void **state)
     assert_int_equal(find_target(NOW), 0);
 }
 
-static void test_a_leader_whose_entries_do_not_arrive(void **state)
+static void test_a_leader_whose_transfer_has_failed(void **state)
 {
     (void)state;
-    f.is_overdue = true;
-    assert_int_equal(find_target(NOW), 0);
+    assert_int_equal(find_target(NOW), 3);
+    f.view.transferring = true;
+    silent_supervisor_tick(&f.core, &f.silent, NOW + 100);
+    assert_int_equal(f.step_down_id, 0);
+    f.view.transferring = false;
+    silent_supervisor_tick(&f.core, &f.silent, NOW + 400);
     assert_int_equal(f.step_down_id, 3);
 }
 
@@ -213,7 +213,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_a_leader_that_nobody_starts),    T(test_a_supervisor_that_reports),
-        T(test_a_sequencer_that_goes_on),       T(test_a_leader_whose_entries_do_not_arrive),
+        T(test_a_sequencer_that_goes_on),       T(test_a_leader_whose_transfer_has_failed),
         T(test_only_a_ready_voter_is_a_target), T(test_the_target_rotates),
     };
     return cmocka_run_group_tests_name("silent_supervisor", tests, NULL, NULL);
