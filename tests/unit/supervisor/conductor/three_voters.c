@@ -20,7 +20,10 @@ int setup_three(void **state)
     fake_add_server(f, "c", READY_OK);
     for (unsigned i = A; i <= C; i++)
         report_of(i)->attempt.eligibility = report_of(i)->rank_inputs.eligibility = ELIGIBILITY_FULL;
+    /* The start of the cluster counts as an outage until a follower has received blocks. */
+    report_gossip(A, GOSSIP_RECEIVED);
     build_blocks(3, 1000);
+    report_gossip(A, GOSSIP_UNKNOWN);
     return 0;
 }
 

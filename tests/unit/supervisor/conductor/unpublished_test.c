@@ -99,24 +99,24 @@ static void unless_no_follower_could_receive_them(void **state)
     assert_true(f->record.attempt.round.number > number);
 }
 
-static void nor_while_a_follower_has_missed_one(void **state)
+static void nor_after_a_stall_until_a_follower_has_one(void **state)
 {
     (void)state;
     const uint64_t number = f->record.attempt.round.number;
     report_attempt(B, ATTEMPT_STALLED, 2);
-    report_of(C)->attempt.misses = 1;
     build_blocks(8, 1000);
     assert_int_equal(f->record.attempt.round.number, number);
-    report_of(C)->attempt.misses = 0;
+    report_gossip(A, GOSSIP_RECEIVED);
     build_blocks(1, 1000);
     assert_int_equal(f->record.attempt.round.number, number + 1);
 }
 
-static void unless_its_slow_clock_explains_that(void **state)
+static void unless_a_slow_clock_keeps_it_from_that(void **state)
 {
     (void)state;
     const uint64_t number = f->record.attempt.round.number;
     report_attempt(C, ATTEMPT_STALLED, 2);
+    report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
     report_of(B)->attempt.misses = 1;
     build_with_clocks(8, 20000);
     assert_true(f->record.attempt.round.number > number);
@@ -287,8 +287,8 @@ int main(void)
         TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
         TR(unless_no_follower_could_receive_them),
-        TR(nor_while_a_follower_has_missed_one),
-        TR(unless_its_slow_clock_explains_that),
+        TR(nor_after_a_stall_until_a_follower_has_one),
+        TR(unless_a_slow_clock_keeps_it_from_that),
         TR(later_attempts_have_6_s_to_publish),
         TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
         TR(in_the_second_round_a_first_block_has_twice_the_deadline),
