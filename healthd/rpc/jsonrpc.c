@@ -27,7 +27,7 @@ struct rpc_call {
 
 static bool has_too_many_values(const struct outbound_reply *reply)
 {
-    return reply->body_len > VALUES_MAX && json_count_values(reply->body, reply->body_len) > VALUES_MAX;
+    return reply->body_len > VALUES_MAX && json_count_values(reply->body, reply->body_len, VALUES_MAX + 1) > VALUES_MAX;
 }
 
 cJSON *rpc_parse_body(const struct outbound_reply *reply)

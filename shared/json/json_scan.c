@@ -255,11 +255,11 @@ bool json_is_member_list(const char *text, size_t len)
     return c.at == c.end;
 }
 
-size_t json_count_values(const char *text, size_t len)
+size_t json_count_values(const char *text, size_t len, size_t max)
 {
     size_t count = 1;
     bool is_in_string = false;
-    for (size_t i = 0; i < len; i++) {
+    for (size_t i = 0; i < len && count < max; i++) {
         if (text[i] == '"')
             is_in_string = !is_in_string;
         else if (is_in_string && text[i] == '\\')

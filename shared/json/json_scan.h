@@ -43,8 +43,8 @@ bool json_consume_value(struct json_cursor *c, struct json_span *ret_span);
 bool json_is_member_list(const char *text, size_t len);
 
 /* Returns an upper bound on the number of values that a JSON parser would create for this text, even if the text is
- * malformed. */
-size_t json_count_values(const char *text, size_t len);
+ * malformed. It stops reading once the count reaches `max`. */
+size_t json_count_values(const char *text, size_t len, size_t max);
 
 /* Iterates over the members of an object or the elements of an array:
  *

@@ -150,7 +150,8 @@ static void test_count_values(void **state)
     } rows[] = {{"1", 1}, {"[1,2,3]", 4}, {"{\"a\":[1],\"b\":2}", 4}, {"[\"[,,\\\",{\",1]", 3}, {"[\"\\\\\",1]", 3}};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        assert_int_equal(json_count_values(rows[i].text, strlen(rows[i].text)), rows[i].count);
+        assert_int_equal(json_count_values(rows[i].text, strlen(rows[i].text), SIZE_MAX), rows[i].count);
+    assert_int_equal(json_count_values("[1,2,3]", SIZE_MAX, 3), 3); /* It does not read on past the text. */
 }
 
 int main(void)
