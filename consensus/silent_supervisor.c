@@ -4,14 +4,19 @@
 #include "shared/base/log.h"
 #include "shared/base/time_limits.h"
 
+/* Returns false if the member's supervisor has sent no status report recently. */
+static bool get_current_report(const struct core *core, uint64_t id, uint64_t now_ms, struct msg_status_report *ret)
+{
+    uint64_t age_ms;
+    return peers_get_status_report(core->peers, id, now_ms, ret, &age_ms) && age_ms < LIMIT_REPORT_AGE_MS;
+}
+
 /* Returns how well a voter could sequence, or ELIGIBILITY_UNREPORTED if it is no transfer target. Readiness would not
  * do, because in a long stall every head is stale, and every voter may have had its attempt. */
 static uint32_t eligibility_of(const struct core *core, uint64_t id, uint64_t now_ms)
 {
     struct msg_status_report report;
-    uint64_t age_ms;
-    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) || age_ms >= LIMIT_REPORT_AGE_MS ||
-        !driver_is_followed_by(core->driver, id))
+    if (!get_current_report(core, id, now_ms, &report) || !driver_is_followed_by(core->driver, id))
         return ELIGIBILITY_UNREPORTED;
     if (report.rank_inputs.eligibility == ELIGIBILITY_UNREPORTED)
         return !report.paused && report.reason == READY_OK ? ELIGIBILITY_FULL : ELIGIBILITY_UNREPORTED;
@@ -42,30 +47,40 @@ static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
     return best_id;
 }
 
-static bool has_any_follower_timely_blocks(const struct core *core, uint64_t now_ms)
+static bool does_any_follower_report(const struct core *core, bool (*holds)(const struct msg_status_report *),
+                                     uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
     for (unsigned i = 0; i < m->count; i++) {
         struct msg_status_report report;
-        uint64_t age_ms;
-        if (peers_get_status_report(core->peers, m->members[i].id, now_ms, &report, &age_ms) &&
-            age_ms < LIMIT_REPORT_AGE_MS && report.failover.gossip == GOSSIP_RECEIVED &&
-            !status_report_has_stale_head(&report))
+        if (get_current_report(core, m->members[i].id, now_ms, &report) && holds(&report))
             return true;
     }
     return false;
 }
 
-/* Returns whether the voter is fully eligible, and shows that users get no timely blocks from this leader, whose status
- * report `own` is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing.
- * They only stop confirming it. */
+static bool gets_timely_blocks(const struct msg_status_report *r)
+{
+    return r->failover.gossip == GOSSIP_RECEIVED && !status_report_has_stale_head(r);
+}
+
+static bool has_objection(const struct msg_status_report *r)
+{
+    return r->attempt.objection_term != 0 && !status_report_has_slow_clock(r);
+}
+
+/* Returns whether users get so little from this leader that the voter `id` should take over. The leader's status report
+ * `own` is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing. They
+ * only stop confirming it. */
 static bool lacks_timely_blocks(const struct core *core, uint64_t id, const struct msg_status_report *own,
                                 uint64_t silent_ms, uint64_t now_ms)
 {
+    /* No voter is fully eligible as long as this leader builds on orphaned blocks that the others have noticed. */
+    if (silent_ms > LIMIT_L1_NOTICE_MS && does_any_follower_report(core, has_objection, now_ms))
+        return true;
+
     struct msg_status_report report;
-    uint64_t age_ms;
-    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) ||
-        report.rank_inputs.eligibility != ELIGIBILITY_FULL)
+    if (!get_current_report(core, id, now_ms, &report) || report.rank_inputs.eligibility != ELIGIBILITY_FULL)
         return false;
     if (report.attempt.objection_term != 0)
         return true;
@@ -76,7 +91,7 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, const stru
         status_report_has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;
     const bool is_unconfirmed =
         has_become_stale || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
-    return is_unconfirmed && !has_any_follower_timely_blocks(core, now_ms);
+    return is_unconfirmed && !does_any_follower_report(core, gets_timely_blocks, now_ms);
 }
 
 void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent, uint64_t now_ms)
@@ -90,8 +105,8 @@ void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent,
     if (!view.leader_ready || view.transferring)
         return;
     const uint64_t target_id = find_transfer_target(core, now_ms);
-    /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless a
-     * ready voter does not get those blocks. */
+    /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless
+     * users do not get those blocks. */
     const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
     if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, &own, age_ms, now_ms)))
         return;

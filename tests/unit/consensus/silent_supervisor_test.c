@@ -178,6 +178,27 @@ static void test_a_sequencer_that_goes_on(void **state)
     assert_int_equal(find_target(NOW), 0);
 }
 
+/* A voter whose op-node has left the orphaned blocks, or is still on them, is not fully eligible. */
+static void test_a_sequencer_that_builds_on_orphaned_blocks(void **state)
+{
+    struct msg_status_report *other = &f.statuses[1].record, *target = &f.statuses[2].record;
+    (void)state;
+    f.statuses[0].record.sequencing = 1;
+    target->attempt.objection_term = 1;
+    target->rank_inputs.eligibility = ELIGIBILITY_FULL;
+    assert_int_equal(find_target(NOW), 3);
+    target->rank_inputs.eligibility = ELIGIBILITY_MAYBE;
+    assert_int_equal(find_target(NOW), 0);
+    f.statuses[0].age_ms = 31000;
+    assert_int_equal(find_target(NOW), 3);
+    target->attempt.objection_term = 0;
+    assert_int_equal(find_target(NOW), 0);
+    other->attempt.objection_term = 1;
+    assert_int_equal(find_target(NOW), 3);
+    f.statuses[1].age_ms = 5000;
+    assert_int_equal(find_target(NOW), 0);
+}
+
 static void test_only_a_ready_voter_is_a_target(void **state)
 {
     struct member_status *target = &f.statuses[2];
@@ -212,9 +233,13 @@ static void test_the_target_rotates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(test_a_leader_that_nobody_starts),    T(test_a_supervisor_that_reports),
-        T(test_a_sequencer_that_goes_on),       T(test_a_leader_whose_transfer_has_failed),
-        T(test_only_a_ready_voter_is_a_target), T(test_the_target_rotates),
+        T(test_a_leader_that_nobody_starts),
+        T(test_a_supervisor_that_reports),
+        T(test_a_sequencer_that_goes_on),
+        T(test_a_leader_whose_transfer_has_failed),
+        T(test_only_a_ready_voter_is_a_target),
+        T(test_the_target_rotates),
+        T(test_a_sequencer_that_builds_on_orphaned_blocks),
     };
     return cmocka_run_group_tests_name("silent_supervisor", tests, NULL, NULL);
 }
