@@ -39,7 +39,10 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
     t->result = result;
     t->is_repaired = false;
     if (was_repaired_in_vain) {
-        t->repair_backoff_ms = round_next_backoff_ms(t->repair_backoff_ms, result);
+        /* A slow attempt costs users little. With the long backoff of a slow round, a voter whose first restart did not
+         * help would wait for five minutes after the one that did. */
+        const enum attempt_result cost = result == ATTEMPT_SLOW ? ATTEMPT_STALLED : result;
+        t->repair_backoff_ms = round_next_backoff_ms(t->repair_backoff_ms, cost);
         t->repair_after_ns = f->now_ns + t->repair_backoff_ms * MS_NS;
     }
 }

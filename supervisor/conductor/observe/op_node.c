@@ -134,6 +134,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     const bool has_synced = n->health.el_syncing == NODE_YES && h->el_syncing == NODE_NO;
     const bool has_head_again = n->health.node_reachable != 0 && !hash_is_known(n->health.unsafe_head.hash) &&
                                 hash_is_known(h->unsafe_head.hash);
+    /* An execution client that hung when healthd started fails no check, because its address may be a dummy. */
+    const bool has_el_answered = n->is_checked && n->health.el_head.number == 0 && h->el_head.number != 0;
     const uint32_t kind = n->health.client.kind;
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
@@ -152,8 +154,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     if (changes.has_full_check)
         store_full_check(n, now_ns);
     changes.has_peers_again = had_no_peers && !n->has_no_peers;
-    changes.has_recovered =
-        (failed & ~n->failing) != 0 || has_l1_again || has_synced || has_head_again || changes.has_peers_again;
+    changes.has_recovered = (failed & ~n->failing) != 0 || has_l1_again || has_synced || has_el_answered ||
+                            has_head_again || changes.has_peers_again;
     compare_heads(n, head, now_ns, &changes);
     return changes;
 }

@@ -66,6 +66,14 @@ static void having_a_head_again_is_a_repair(void **state)
     expect_repair_at_next_check();
 }
 
+static void the_first_answer_of_the_execution_client_is_a_repair(void **state)
+{
+    (void)state;
+    follow_b();
+    fake_heads(f, 16, 0, NODE_NO);
+    expect_repair_at_next_check();
+}
+
 /* ---- how long a repair lasts ---- */
 
 static void a_repair_lasts_until_a_follower_receives_the_blocks(void **state)
@@ -228,6 +236,7 @@ int main(void)
         TR(a_restart_that_only_a_command_noticed_is_a_repair),
         TR(the_end_of_a_sync_is_a_repair),
         TR(having_a_head_again_is_a_repair),
+        TR(the_first_answer_of_the_execution_client_is_a_repair),
         TR(a_repair_lasts_until_a_follower_receives_the_blocks),
         TR(and_until_its_own_op_node_does),
         TR(a_repair_lasts_while_the_head_is_stale),
