@@ -232,7 +232,10 @@ void l1_evidence_by_sequencer(const struct head_input *in, const struct member_r
          * origin, the member must also have seen an L1 reorg (cases b and c in l1_evidence.h). */
         const bool is_rewind_proof = has_rewound_to(in->block_index, m, &block->parent) &&
                                      (names_other_hash || saw_l1_reorg(m, e->origin.number));
-        if (is_block_proof || is_rewind_proof)
+        /* The leader alone sees a reorg if its source returns from a wrong fork. That must not vouch for the origin
+         * which the source then serves from a second one. */
+        const bool supports_block = block->is_repeated || saw_l1_reorg(m, e->origin.number);
+        if ((is_block_proof && supports_block) || is_rewind_proof)
             member_set_add(&v->attesting_voters, i);
     }
 }

@@ -20,8 +20,9 @@
  *    leader's op-node has rewound to the last block of W's epoch, and built a new block on top whose origin is not X.
  *    Each attesting voter has the same L1 head as that op-node, and thus the same L1 ancestors, and does not confirm X.
  *    What else is needed depends on how much the new block proves:
- *    a. The new block's origin has another hash at X's height, and the leader's op-node has either seen an L1 reorg, or
- *       made the same rewind twice, with a different L1 head each time. Nothing more is needed (EVIDENCE_NEW_ORIGIN).
+ *    a. The new block's origin has another hash at X's height. It is then enough that the leader and each attesting
+ *       voter have seen an L1 reorg, or that the leader's op-node has made the same rewind twice, with a different L1
+ *       head each time (EVIDENCE_NEW_ORIGIN).
  *       Here and below, a reorg counts only until that op-node's chain has advanced by two further L1 origins.
  *    b. Otherwise each attesting voter must have rewound to the same block (EVIDENCE_REWOUND), because the leader's
  *       op-node alone may have met a wrong fork after it got its L1 head.

@@ -17,8 +17,8 @@
  *     has advanced.
  *  5. A member's op-node and its --l1.rpc see one branch, and get their head and the older blocks from that branch.
  *     The exception is a leader on a wrong fork, which can get its head from the canonical branch and meet the fork
- *     only while it builds. That leader has seen no reorg, the other members have not rewound, and the leader does not
- *     repeat the rewind on its next L1 head.
+ *     only while it builds. It may have seen a reorg, as its source returned from an earlier fork. But the other members
+ *     have not rewound, and the leader does not repeat the rewind on its next L1 head.
  *  6. The leader's rejected block counts only until its op-node's L1 heads reorg or skip again.
  *  7. An op-node sees an L1 reorg only if L1 has lost the origin, or if its own L1 is a wrong fork. A reorg above the
  *     origins, crashes of most clients and a slow endpoint of the leader do not all coincide.
@@ -97,10 +97,15 @@ bool is_repeated;  /* The leader made the same rewind on an earlier L1 head, wit
 #else
 #define is_named (leader_saw_reorg || is_repeated)
 #endif
+#if defined(ANY_BLOCK_NAMES) || defined(LEADER_SAW_SUFFICES)
+#define supports(i) shares(i)
+#else
+#define supports(i) (shares(i) && (i == LEADER || is_repeated || saw_reorg(i) || rewound[i]))
+#endif
 #define has_other (leader_rewound && built == OTHER_HASH)
 #define names_or_builds(i) (names_other(i) || (i == LEADER && has_other))
 #define L1_HASH_BUILT (quorum(names_or_builds) && count(names_other_now) > 0)
-#define NEW_ORIGIN (has_other && is_named && quorum(shares))
+#define NEW_ORIGIN (has_other && is_named && quorum(supports))
 #define REWOUND_UNNAMED (has_other && !is_named && quorum(shares_and_rewound))
 #define REWOUND (leader_rewound && built == EARLIER_ORIGIN && quorum(shares_and_saw_reorg))
 
@@ -163,7 +168,8 @@ inline build()
     :: rewound[LEADER] && reports[LEADER].branch == k -> built = OTHER_HASH;
        if :: leader_saw_reorg = true :: is_repeated = true :: skip fi
     :: rewound[LEADER] && reports[LEADER].branch > k && forked == LEADER && !rewound[1] && !rewound[2] ->
-       built = OTHER_HASH /* The leader met the fork after it got its L1 head. */
+       built = OTHER_HASH; /* The leader met the fork after it got its L1 head. */
+       if :: leader_saw_reorg = true :: skip fi
     :: rewound[LEADER] && reports[LEADER].branch == k -> built = EARLIER_ORIGIN /* The new L1 block lacks confirmations. */
     :: rewound[LEADER] && reports[LEADER].branch > k -> built = EARLIER_ORIGIN /* The leader's endpoint was slow. */
     :: else /* The leader has not rewound, or not far enough, and then resets. */

@@ -69,9 +69,7 @@ bool position_is_rewind_outdated(const struct op_node_position *p, const struct 
 {
     if (h->l1_discontinuity_count != p->l1_discontinuity_count)
         return true;
-
-    const bool is_conclusive = p->is_repeated || h->facts.l1_reorg_number > h->unsafe_origin.number;
-    return !is_conclusive && !block_id_equal(&p->l1_head, &h->facts.node_l1.head);
+    return !p->is_repeated && !block_id_equal(&p->l1_head, &h->facts.node_l1.head);
 }
 
 void position_fill_report(const struct op_node_position *p, const struct msg_health *h, struct msg_status_report *r)

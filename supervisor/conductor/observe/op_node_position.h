@@ -35,7 +35,7 @@ void position_update(struct op_node_position *p, const struct msg_health *h, con
 /* Returns whether a second rewind of op-node would be better evidence of an L1 reorg than the last one. op-node chooses
  * its next L1 origin afresh only when it rewinds, so a rewind reflects its view of L1 at that time. A new rewind is
  * better if op-node's L1 head has since reorged or skipped blocks. Any other new L1 head is enough too, unless the last
- * rewind was conclusive: it repeated an earlier rewind, or op-node has seen L1 reorg above its head's L1 origin. */
+ * rewind already repeated an earlier one. */
 bool position_is_rewind_outdated(const struct op_node_position *p, const struct msg_health *h);
 /* Fills in the parts of the status report from which consensus computes the position of op-node's head (enum
  * head_position) and the evidence of an L1 reorg. */

@@ -178,7 +178,7 @@ static void a_block_from_before_op_node_rewound_is_no_evidence(void **state)
     for (unsigned i = 0; i < 2; i++)
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
     member_rewinds(SELF, 111);
-    SELF->facts.l1_reorg_number = L1_HEAD;
+    SELF->facts.l1_reorg_number = members.of[1].facts.l1_reorg_number = L1_HEAD;
     build_view();
     reject_child(&block, 1000); /* nobody knows on which branch of L1 it was built */
     node.rewind.rewound_ns = 2000;
@@ -196,7 +196,7 @@ static void a_rejected_block_is_evidence_only_with_a_later_status(void **state)
     for (unsigned i = 0; i < 2; i++)
         members.of[i].facts.node_l1 = make_blind_view(L1_HEAD, 2);
     member_rewinds(SELF, 111);
-    SELF->facts.l1_reorg_number = L1_HEAD;
+    SELF->facts.l1_reorg_number = members.of[1].facts.l1_reorg_number = L1_HEAD;
     build_view();
     node.rewind.rewound_ns = 1;
     node.rewind.op_node_status_ms = built_ms - 1;

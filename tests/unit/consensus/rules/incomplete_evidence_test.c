@@ -22,12 +22,13 @@ static void all_ask_l1(struct l1_view view)
         member_asks_l1(&members.of[i], view);
 }
 
-/* The leader's op-node has seen an L1 reorg, has rewound, and builds on the replacement of the origin. */
+/* All op-nodes have seen an L1 reorg. The leader's has rewound, and builds on the replacement of the origin. */
 static struct head_input leader_rebuilds(void)
 {
     member_rewinds(&members.of[0], LAST_GOOD);
     members.of[0].facts.node_l1 = make_blind_view(L1_HEAD, 2);
-    members.of[0].facts.l1_reorg_number = REORGED;
+    for (unsigned i = 0; i < members.count; i++)
+        members.of[i].facts.l1_reorg_number = REORGED;
     return (struct head_input){.rebuilt = {.parent = make_block(LAST_GOOD, 1), .origin = make_l1_block(REORGED, 2)}};
 }
 

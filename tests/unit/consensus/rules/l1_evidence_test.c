@@ -351,6 +351,20 @@ static void a_new_origin_needs_an_observed_reorg_or_a_repeated_rewind(void **sta
     }
 }
 
+/* The leader's source of L1 may have left one wrong fork, which looks like a reorg, and then switched to another. */
+static void a_reorg_that_only_the_leader_saw_does_not_prove_a_new_origin(void **state)
+{
+    struct rebuilt_block block = {.parent = make_block(LAST_GOOD, 1), .origin = make_l1_block(LOST, 2)};
+    (void)state;
+    report_op_nodes("Bbb");
+    members.of[1].facts.l1_reorg_number = 0;
+    assert_int_equal(members_validate((struct head_input){.rebuilt = block}).evidence.kind, EVIDENCE_NEW_ORIGIN);
+    members.of[2].facts.l1_reorg_number = 0;
+    assert_int_equal(members_validate((struct head_input){.rebuilt = block}).evidence.kind, EVIDENCE_NONE);
+    block.is_repeated = true;
+    assert_int_equal(members_validate((struct head_input){.rebuilt = block}).evidence.kind, EVIDENCE_NEW_ORIGIN);
+}
+
 static void a_longer_branch_with_the_origin_makes_them_wait(void **state)
 {
     (void)state;
@@ -540,6 +554,7 @@ int main(void)
         MEMBERS_TEST(a_verdict_by_hash_that_waits_does_not_hide_the_sequencers_proof),
         MEMBERS_TEST(without_another_origin_a_quorum_must_have_seen_a_reorg),
         MEMBERS_TEST(a_new_origin_needs_an_observed_reorg_or_a_repeated_rewind),
+        MEMBERS_TEST(a_reorg_that_only_the_leader_saw_does_not_prove_a_new_origin),
         MEMBERS_TEST(a_longer_branch_with_the_origin_makes_them_wait),
         MEMBERS_TEST(lower_heads_alone_prove_nothing),
         MEMBERS_TEST(l1_orphans_only_whole_epochs),

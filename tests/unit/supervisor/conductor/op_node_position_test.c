@@ -151,8 +151,9 @@ static void test_when_another_rewind_would_prove_more(void **state)
         uint64_t l1_head, l1_discontinuity_count, broke_at;
         bool is_repeated, want;
     } rows[] = {
-        {50, 0, 0, false, false},  {51, 0, 0, false, true}, {51, 0, 45, false, true}, /* an earlier reorg */
-        {51, 0, 46, false, false}, {51, 0, 0, true, false}, {53, 1, 46, true, true},
+        {50, 0, 0, false, false}, {51, 0, 0, false, true},
+        {51, 0, 46, false, true}, /* The other voters may not have seen this reorg. */
+        {51, 0, 0, true, false},  {53, 1, 46, true, true},
     };
     (void)state;
     health.unsafe_origin = block(45);
