@@ -184,7 +184,8 @@ static struct voter_clock read_clock(const struct core *core, uint64_t id, uint6
     /* Two equally slow clocks would otherwise outvote a correct leader, and its successor would wait for the offset. */
     if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) || status_report_has_slow_clock(&report))
         return (struct voter_clock){0};
-    return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id)};
+    return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id),
+                                report.attempt.has_confirmed_clock != 0};
 }
 
 /* Rejects a block whose timestamp is ahead of the clocks of a quorum. This check runs last, because a rejection for the

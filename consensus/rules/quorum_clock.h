@@ -13,10 +13,12 @@ struct voter_clock {
     /* The time since this node sent the newest request that the voter has answered. Answers and status reports use the
      * same connection, so the voter's last report cannot have been in transit for longer than this. */
     uint64_t round_trip_age_ms;
+    bool is_confirmed; /* The voter reports that its clock agrees with those of the members that it reaches. */
 };
 
 /* Returns the current wall-clock time according to a quorum. The quorum's clocks must agree within LIMIT_CLOCK_SKEW_MS,
- * and the latest such clock is returned. Returns 0 if no quorum agrees. `voters` must list all configured voters. */
+ * and the latest of them is returned. Of several quorums, the earliest counts, so that one clock which is a little fast
+ * admits no block that gossip drops. Returns 0 if no quorum agrees. `voters` must list all configured voters. */
 uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count);
 bool quorum_clock_is_future(uint64_t quorum_ms, uint64_t timestamp_s);
 
