@@ -31,7 +31,8 @@ static struct support find_support(const struct head_input *in)
         if (m->is_node_up && block_id_equal(&m->head, block_index_head(in->block_index)))
             member_set_add(&s.on_head, i);
         if (block_index_epoch_by_origin(in->block_index, &f->node_l1.replaced) != NULL ||
-            block_index_epoch_by_origin(in->block_index, &f->endpoint.replaced) != NULL)
+            block_index_epoch_by_origin(in->block_index, &f->endpoint.replaced) != NULL ||
+            l1_evidence_lacks_all_origins(in, m))
             s.is_origin_lost = true;
         if ((m->is_node_up || m->is_witness) && l1_evidence_confirms_head(in, m)) {
             const uint64_t l1_head = max_u64(f->node_l1.head.number, f->endpoint.head.number);
@@ -99,7 +100,8 @@ static enum suspicion assess_member(const struct head_input *in, const struct su
     if (s->is_confirmed || !has_derived_past_stall(s, m))
         return SUSPICION_NONE;
     const bool fits_reorg = is_rewound(position) || position == POSITION_DIVERGED ||
-                            m->head.number < block_index_first(in->block_index) || l1_evidence_lacks_next_origin(in, m);
+                            m->head.number < block_index_first(in->block_index) ||
+                            l1_evidence_lacks_next_origin(in, m) || l1_evidence_lacks_all_origins(in, m);
     return fits_reorg ? SUSPICION_WEAK : SUSPICION_NONE;
 }
 

@@ -257,10 +257,9 @@ static bool confirms_any_origin(const struct head_input *in, const struct member
            is_indexed_origin(in->block_index, &m->facts.node_l1.confirmed);
 }
 
-/* Returns whether the member's --l1.rpc has the right chain ID, but none of the indexed L1 origins. The state
- * L1_ENDPOINT_OTHER_CHAIN has two causes, and this function excludes the other one, a wrong chain ID. */
-static bool endpoint_lacks_all_origins(const struct head_input *in, const struct member_report *m)
+bool l1_evidence_lacks_all_origins(const struct head_input *in, const struct member_report *m)
 {
+    /* This state has two causes. The other one is a wrong chain ID. */
     return m->facts.endpoint_state == L1_ENDPOINT_OTHER_CHAIN && m->facts.endpoint_id == in->members->chain.l1_id;
 }
 
@@ -283,7 +282,7 @@ void l1_evidence_below_index(const struct head_input *in, const struct member_re
             continue;
         if (!share_head(own_view, &m->facts.node_l1, next_origin) || confirms_any_origin(in, m))
             continue;
-        if (saw_l1_reorg(m, next_origin) || endpoint_lacks_all_origins(in, m))
+        if (saw_l1_reorg(m, next_origin) || l1_evidence_lacks_all_origins(in, m))
             member_set_add(&v->attesting_voters, i);
     }
 }

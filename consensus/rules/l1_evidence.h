@@ -54,6 +54,8 @@ bool l1_evidence_confirms_head(const struct head_input *in, const struct member_
 /* Returns whether the committed block after the member's unsafe head begins a new epoch, and the member has not seen
  * that epoch's origin on its L1 chain. */
 bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct member_report *member);
+/* Returns whether the member's --l1.rpc has the right chain ID, but none of the indexed L1 origins. */
+bool l1_evidence_lacks_all_origins(const struct head_input *in, const struct member_report *member);
 /* Returns whether the member's op-node has rewound, still has the target of that rewind as its head, and an L1 reorg
  * could explain the rewind. */
 bool l1_evidence_may_explain_rewind(const struct head_input *in, const struct member_report *member);

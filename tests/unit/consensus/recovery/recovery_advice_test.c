@@ -168,6 +168,20 @@ static void a_lagging_op_node_suggests_a_reorg_only_if_nothing_else_explains_it(
     }
 }
 
+static void an_endpoint_that_lacks_all_origins_suggests_a_reorg(void **state)
+{
+    (void)state;
+    put_all(110, 112);
+    block_index_raise_marks(block_index, (struct safe_marks){.safe = 112});
+    members.of[0].facts.endpoint_state = L1_ENDPOINT_OTHER_CHAIN;
+    members.of[0].facts.endpoint_id = 5;
+    assert_int_equal(after(20000), RECOVERY_CATCHING_UP);
+    assert_int_equal(exhaust_l1(), RECOVERY_STUCK);
+    members.of[0].facts.endpoint_id = members.chain.l1_id;
+    assert_int_equal(after(0), RECOVERY_UNPROVEN);
+    assert_int_equal(advice.head.number, 110);
+}
+
 static void an_op_node_that_saw_a_reorg_is_named_unless_it_is_contradicted(void **state)
 {
     (void)state;
@@ -292,6 +306,7 @@ int main(void)
         T(any_possible_source_forbids_the_advice),
         T(a_refused_block_is_discarded_only_above_the_safe_mark),
         T(a_lagging_op_node_suggests_a_reorg_only_if_nothing_else_explains_it),
+        T(an_endpoint_that_lacks_all_origins_suggests_a_reorg),
         T(an_op_node_that_saw_a_reorg_is_named_unless_it_is_contradicted),
         T(a_restarted_sequencer_on_another_l1_fork_is_named),
         T(a_member_with_a_stale_log_suspects_no_reorg),
