@@ -8,6 +8,10 @@ static enum campaign_delay choose_campaign_delay(const struct msg_status_report 
 {
     if (report->paused || report->reason == READY_STOPPED || report->reason == READY_DRAINED)
         return CAMPAIGN_DELAY_LONG;
+    /* Suppose that two voters cannot replicate a large entry, and that of the others only a witness has it. The two
+     * would win one election after another, although only the witness can bring that entry to an untried voter. */
+    if (attempt_is_stall((enum attempt_result)report->attempt.result) && report->attempt.untried_voters != 0)
+        return CAMPAIGN_DELAY_LONG;
     return report->campaigns_later != 0 ? CAMPAIGN_DELAY_SHORT : CAMPAIGN_DELAY_NONE;
 }
 

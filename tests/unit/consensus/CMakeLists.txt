@@ -41,6 +41,7 @@ oc_add_unit_test(consensus_export_payloads SOURCES export/export_payloads_test.c
 oc_add_unit_test(consensus_retained_payloads SOURCES backfill/retained_payloads_test.c state/make_record.c LIBS oc_consensus_node)
 oc_add_unit_test(consensus_quorum_check SOURCES membership/quorum_check_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_member_changes SOURCES membership/member_changes_test.c LIBS oc_consensus_node oc_consensus_peers)
+oc_add_unit_test(consensus_election_preference SOURCES election_preference_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_silent_supervisor SOURCES silent_supervisor_test.c LIBS oc_consensus_node oc_consensus_peers)
 
 oc_add_unit_test(consensus_replacement SOURCES formation/replacement_test.c
