@@ -4,17 +4,6 @@
 #include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/tenure.h"
 
-/* An op-node counts as current if it is at most this many blocks behind the consensus head, because those may be in
- * transit. Replaying more blocks at a takeover could delay the next block. */
-#define LAG_MAX_BLOCKS 2
-
-/* Returns whether op-node is close enough to the consensus head to take over without delay. That includes a follower
- * which delays a replay on purpose, to test whether the block arrives by gossip (see observe/gossip.h). */
-static bool is_current(const struct facts *f)
-{
-    return f->lag_blocks <= LAG_MAX_BLOCKS;
-}
-
 static bool are_blocks_in_future(const struct facts *f)
 {
     const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS;
@@ -66,8 +55,9 @@ static void fill_rank_inputs(const struct situation *s, const struct assessment 
         .eligibility = a->rank.eligibility,
         .failures = s->tenure->failures,
         .failing = assessment_has(a, COND(UNCHECKED)) ? 0 : f->node.failing,
-        .is_behind = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && !is_current(f),
-        .l1_timestamp = f->node.health.l1_timestamp,
+        .is_behind = op_node_fails(&f->node, HEALTH_UNSAFE_LAG) && !facts_is_current(f),
+        /* The L1 head of another chain could make this machine's clock look slow, so that it would not count. */
+        .l1_timestamp = facts_ownership(f).reason != READY_OTHER_CHAIN ? f->node.health.l1_timestamp : 0,
     };
     if (facts_is_at_safe_lag(f))
         r->rank_inputs.failing |= HEALTH_BIT(HEALTH_SAFE_LAG);
@@ -154,6 +144,6 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
     const struct rank own = rank_of(r, &a->baseline);
     (void)rank_find_best(&a->baseline, &others, &best);
     r->campaigns_later = own.eligibility <= ELIGIBILITY_MAYBE || rank_outranks(&best, &own) != 0;
-    if (!r->campaigns_later && is_current(f))
+    if (!r->campaigns_later && facts_is_current(f))
         r->priority = f->opts->raft_priority;
 }

@@ -2,6 +2,10 @@
 
 #include "shared/base/min_max.h"
 
+/* An op-node counts as current if it is at most this many blocks behind the consensus head, because those may be in
+ * transit. Replaying more blocks at a takeover could delay the next block. */
+#define LAG_MAX_BLOCKS 2
+
 /* Returns the disk write time of the fastest other voter, at most LIMIT_RECOVERY_MS, or 0 if no other voter is
  * reporting. */
 static uint64_t fastest_voter_disk_ms(const struct known_cluster *k)
@@ -75,6 +79,13 @@ void facts_set_round(struct facts *f, struct round_id round)
 
 static void merge_rounds(struct facts *f)
 {
+    /* repaired_leaders lists positions, and those shift when a member is removed. A voter would inherit the bit of
+     * another, and wait for a backoff after its first repair. */
+    if (f->cluster.view_valid && f->cluster.view.membership_version != f->round_membership_version) {
+        if (f->round.repaired_leaders != 0)
+            facts_set_round(f, (struct round_id){.number = f->round.number + 1});
+        f->round_membership_version = f->cluster.view.membership_version;
+    }
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;) {
         const struct round_id *round = &s->report.attempt.round;
         if (s->suffrage != SUFFRAGE_VOTER || !attempt_report_is_sent(&s->report.attempt))
@@ -139,6 +150,11 @@ bool facts_has_lasting_objection(const struct facts *f)
     const uint64_t notice_ms = o->is_from_repaired ? LIMIT_REPAIRED_WAIT_MS : LIMIT_L1_NOTICE_MS;
     return o->is_current && f->now_ns >= o->first_ns + notice_ms * MS_NS &&
            f->now_ns >= f->cluster.since_ns + LIMIT_REPAIRED_WAIT_MS * MS_NS;
+}
+
+bool facts_is_current(const struct facts *f)
+{
+    return f->lag_blocks <= LAG_MAX_BLOCKS;
 }
 
 void facts_read_page(struct facts *f, uint64_t building_ns)

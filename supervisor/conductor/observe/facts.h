@@ -56,7 +56,8 @@ struct facts {
     struct known_cluster cluster;
     struct pause_watch pause_watch;
     struct progress progress;
-    struct round_id round; /* The newest round of failover that this node knows (decide/round.h). */
+    struct round_id round;             /* The newest round of failover that this node knows (decide/round.h). */
+    uint64_t round_membership_version; /* The membership that the positions in `round` refer to. */
     struct deadline_state deadline;
     struct deadline_settings timing;
     struct op_node node;
@@ -125,6 +126,9 @@ bool facts_may_command(const struct facts *f);
 /* Returns whether another member has objected to this term's blocks for LIMIT_L1_NOTICE_MS (attempt_report.h). A leader
  * that does not reach every voter can lack the quorum that would prove an L1 reorg or its own wrong clock to it. */
 bool facts_has_lasting_objection(const struct facts *f);
+/* Returns whether op-node is close enough to the consensus head to take over without delay. That includes a follower
+ * which delays a replay on purpose, to test whether the block arrives by gossip (see observe/gossip.h). */
+bool facts_is_current(const struct facts *f);
 /* Returns whether this node is paused, either locally or because the Raft log holds a halt by pausing. */
 bool facts_is_paused(const struct facts *f);
 /* Returns whether the chain is halted, by an ordered halt or by pausing. */

@@ -186,8 +186,11 @@ static void count_follower(struct tally *tally, const struct known_cluster *k, c
 
     if (r->reason == READY_OTHER_CHAIN || shares_op_node(k, r))
         return;
-    /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones. */
-    if (state == GOSSIP_RECEIVED && r->unsafe_head.number + window >= k->last.head.number) {
+    /* A follower that no log entry reaches does not know that it lacks blocks, and keeps reporting the last ones. Its
+     * head alone does not show that, because a leader that catches up can build a whole window between two checks. */
+    const bool is_up_to_date = r->unsafe_head.number + window >= k->last.head.number ||
+                               (r->applied_index != 0 && r->applied_index + window >= k->view.applied_index);
+    if (state == GOSSIP_RECEIVED && is_up_to_date) {
         tally->is_received = true;
         if (misses == 0 && r->unsafe_head.number + window / 2 >= k->last.head.number)
             tally->is_last_block_received = true;

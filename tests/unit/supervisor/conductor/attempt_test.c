@@ -138,6 +138,23 @@ static void the_end_of_a_reset_is_a_repair(void **state)
     assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
 }
 
+static void so_is_the_import_of_the_missing_blocks(void **state)
+{
+    (void)state;
+    facts.cluster.since_ns = facts.now_ns;
+    facts.lag_blocks = 17;
+    lead(ATTEMPT_STALLED, 0);
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_STALLED);
+    facts.lag_blocks = 0;
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    /* The last health check of a leader that has just built many blocks only seems to lag. */
+    facts.progress.own_commit_ns = facts.now_ns;
+    facts.lag_blocks = 17;
+    lead(ATTEMPT_STALLED, 0);
+    facts.lag_blocks = 0;
+    assert_int_equal(follow(60 * S, ELIGIBILITY_FULL), ATTEMPT_STALLED);
+}
+
 static void a_new_head_excuses_a_stall_but_not_a_signer(void **state)
 {
     (void)state;
@@ -184,6 +201,7 @@ int main(void)
         T(an_operator_does_not_wait_for_that_backoff),
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),
         T(the_end_of_a_reset_is_a_repair),
+        T(so_is_the_import_of_the_missing_blocks),
         T(a_new_head_excuses_a_stall_but_not_a_signer),
         T(rejected_starts_are_known_until_a_repair),
         T(a_leader_that_returns_keeps_the_term_of_its_attempt),

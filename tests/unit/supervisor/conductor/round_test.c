@@ -167,6 +167,22 @@ static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
 }
 
+static void a_change_of_the_membership_begins_a_new_round_if_positions_matter(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    const uint64_t number = f->record.attempt.round.number + 1;
+    report_of(B)->attempt.round = (struct round_id){number, 40000, 1U << B};
+    stay(1000, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.round.repaired_leaders, 1U << B);
+    for (unsigned i = 0; i < 2; i++) {
+        f->consensus.membership_version++;
+        stay(1000, 16, NODE_NO);
+        assert_int_equal(f->record.attempt.round.number, number + 1);
+        assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
+    }
+}
+
 static void until_then_it_is_no_target(void **state)
 {
     (void)state;
@@ -489,6 +505,7 @@ int main(void)
         TR(a_repair_goes_first_only_while_it_is_recent),
         TR(but_it_stays_before_the_voters_without_one),
         TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
+        TR(a_change_of_the_membership_begins_a_new_round_if_positions_matter),
         TR(until_then_it_is_no_target),
         TR(no_attempt_fails_while_the_conductor_is_paused),
         TR(a_repair_during_a_halt_does_not_shorten_the_next_deadline),

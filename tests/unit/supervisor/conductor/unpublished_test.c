@@ -149,6 +149,20 @@ static void a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it(
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
 }
 
+static void the_l1_of_another_chain_does_not_make_a_clock_look_slow(void **state)
+{
+    (void)state;
+    follow_b();
+    f->more.l1_timestamp = FAKE_WALL_MS / 1000 + 9000;
+    f->more.is_identified = 1;
+    f->consensus.chain.l2_id = f->more.facts.chain.l2_id = 901;
+    stay(1000, 16, NODE_NO);
+    assert_true(status_report_has_slow_clock(&f->record));
+    f->more.facts.chain.l2_id = 902;
+    stay(1000, 16, NODE_NO);
+    assert_false(status_report_has_slow_clock(&f->record));
+}
+
 static void in_the_second_round_a_first_block_has_twice_the_deadline(void **state)
 {
     (void)state;
@@ -243,6 +257,19 @@ static void so_has_one_that_keeps_losing_them(void **state)
     assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
 }
 
+static void a_follower_with_an_old_head_clears_the_leader_only_if_it_has_the_log(void **state)
+{
+    (void)state;
+    report_gossip(B, GOSSIP_MISSING);
+    report_gossip(C, GOSSIP_RECEIVED);
+    report_of(C)->unsafe_head = fake_block(1);
+    f->consensus.applied_index = report_of(C)->applied_index = 100;
+    build_blocks(10, 1000);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+    f->consensus.applied_index = 200;
+    assert_in_range(ms_until_transfer(1000), 1000, 6000);
+}
+
 static void a_member_that_shares_an_op_node_does_not_clear_the_leader(void **state)
 {
     (void)state;
@@ -291,6 +318,7 @@ int main(void)
         TR(unless_a_slow_clock_keeps_it_from_that),
         TR(later_attempts_have_6_s_to_publish),
         TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
+        TR(the_l1_of_another_chain_does_not_make_a_clock_look_slow),
         TR(in_the_second_round_a_first_block_has_twice_the_deadline),
         TR(from_the_third_round_a_slow_first_block_may_finish),
         TR(the_alert_lasts_through_the_attempts_of_later_rounds),
@@ -299,6 +327,7 @@ int main(void)
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
         TR(it_waits_to_see_whether_a_restarted_voter_becomes_its_peer),
         TR(so_has_one_that_keeps_losing_them),
+        TR(a_follower_with_an_old_head_clears_the_leader_only_if_it_has_the_log),
         TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
         TR(nor_does_one_that_does_not_know_it),
         TR(followers_with_too_few_peers_still_count),
