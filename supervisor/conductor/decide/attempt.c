@@ -39,10 +39,9 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
     t->result = result;
     t->is_repaired = false;
     if (was_repaired_in_vain) {
-        /* A slow attempt costs users little. With the long backoff of a slow round, a voter whose first restart did not
+        /* This backoff starts as in a stall, whatever the result. Otherwise a slow voter whose first restart did not
          * help would wait for five minutes after the one that did. */
-        const enum attempt_result cost = result == ATTEMPT_SLOW ? ATTEMPT_STALLED : result;
-        t->repair_backoff_ms = round_next_backoff_ms(t->repair_backoff_ms, cost);
+        t->repair_backoff_ms = round_next_backoff_ms(t->repair_backoff_ms, ATTEMPT_STALLED);
         t->repair_after_ns = f->now_ns + t->repair_backoff_ms * MS_NS;
     }
 }

@@ -98,16 +98,18 @@ static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
     assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
 }
 
-static void a_slow_attempt_in_vain_does_not_delay_the_next_repair_for_minutes(void **state)
+static void that_backoff_starts_at_5_s_whatever_the_result(void **state)
 {
-    (void)state;
-    lead(ATTEMPT_SLOW, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    lead(ATTEMPT_SLOW, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(4 * S, ELIGIBILITY_FULL), ATTEMPT_SLOW);
-    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    for (enum attempt_result result = ATTEMPT_SLOW; result < ATTEMPT_RESULT_COUNT; result++) {
+        (void)setup(state);
+        lead(result, 0);
+        attempt_note_repair(&attempt);
+        assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+        lead(result, 0);
+        attempt_note_repair(&attempt);
+        assert_int_equal(follow(4 * S, ELIGIBILITY_FULL), result);
+        assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    }
 }
 
 static void an_operator_does_not_wait_for_that_backoff(void **state)
@@ -197,7 +199,7 @@ int main(void)
         T(a_flapping_check_does_not_renew_the_priority),
         T(a_repair_before_a_timely_block_was_not_in_vain),
         T(repairs_in_vain_back_off_until_an_attempt_helps),
-        T(a_slow_attempt_in_vain_does_not_delay_the_next_repair_for_minutes),
+        T(that_backoff_starts_at_5_s_whatever_the_result),
         T(an_operator_does_not_wait_for_that_backoff),
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),
         T(the_end_of_a_reset_is_a_repair),
