@@ -181,9 +181,11 @@ static struct voter_clock read_clock(const struct core *core, uint64_t id, uint6
     uint64_t age_ms;
     if (id == core->raft_id)
         return (struct voter_clock){.wall_ms = clock_wall_ms()};
+    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms))
+        return (struct voter_clock){.age_ms = UINT64_MAX};
     /* Two equally slow clocks would otherwise outvote a correct leader, and its successor would wait for the offset. */
-    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) || status_report_has_slow_clock(&report))
-        return (struct voter_clock){0};
+    if (status_report_has_slow_clock(&report))
+        return (struct voter_clock){.age_ms = age_ms};
     return (struct voter_clock){report.wall_ms, age_ms, driver_round_trip_age_ms(core->driver, now_ms, id),
                                 report.attempt.has_confirmed_clock != 0};
 }

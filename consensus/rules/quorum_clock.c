@@ -18,16 +18,16 @@ uint64_t quorum_clock_find_ms(const struct voter_clock *voters, unsigned count)
     uint64_t found_ms = 0;
     for (unsigned i = 0; i < count; i++) {
         const uint64_t latest_ms = estimate_ms(&voters[i]);
-        unsigned agreeing = 0, unknown = 0;
+        unsigned agreeing = 0, unreachable = 0;
         for (unsigned j = 0; j < count; j++) {
             const uint64_t ms = estimate_ms(&voters[j]);
-            if (ms == 0)
-                unknown++;
-            else if (ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_SKEW_MS)
+            if (voters[j].age_ms > LIMIT_UNREACHABLE_MS)
+                unreachable++;
+            else if (ms != 0 && ms <= latest_ms && latest_ms - ms <= LIMIT_CLOCK_SKEW_MS)
                 agreeing++;
         }
         /* A leader with a fast clock may reach only one of two followers, which still reach each other. */
-        if (agreeing == 1 && unknown > 0 && voters[i].is_confirmed)
+        if (agreeing == 1 && unreachable > 0 && voters[i].is_confirmed)
             agreeing++;
         if (agreeing > count / 2 && (found_ms == 0 || latest_ms < found_ms))
             found_ms = latest_ms;

@@ -9,7 +9,7 @@
 
 struct voter_clock {
     uint64_t wall_ms; /* The wall clock in the voter's last status report, or 0 if unknown. */
-    uint64_t age_ms;  /* The time since that report arrived, which excludes its time in transit. */
+    uint64_t age_ms;  /* The time since that report arrived, without its time in transit, or UINT64_MAX if none has. */
     /* The time since this node sent the newest request that the voter has answered. Answers and status reports use the
      * same connection, so the voter's last report cannot have been in transit for longer than this. */
     uint64_t round_trip_age_ms;
