@@ -15,7 +15,7 @@ import sys
 import tempfile
 import time
 
-from support import check_logs, cl, run_cases, show_logs
+from support import USUAL_DEADLINE, check_logs, cl, run_cases, show_logs
 
 NOBODY = 65534
 
@@ -327,7 +327,7 @@ def start(node, bootstrap=False):
 def started_nodes(bin_dir):
     """Three conductors that are no cluster yet. In a short directory: a socket's path has 107 characters."""
     directory = tempfile.mkdtemp(prefix="oc-ctl-")
-    c = cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=200)
+    c = cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=200, flags=[USUAL_DEADLINE])
     passed = False
     try:
         for n in c.nodes:

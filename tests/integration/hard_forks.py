@@ -11,7 +11,7 @@ import tempfile
 import threading
 import types
 
-from support import ROOT, check_logs, cl, run_cases, running_cluster, show_logs, wait_logged
+from support import ROOT, USUAL_DEADLINE, check_logs, cl, run_cases, running_cluster, show_logs, wait_logged
 
 sys.path.insert(0, str(ROOT / "tests/conformance"))
 fixtures, payloads, wire = map(importlib.import_module, ("fixtures", "check_payloads", "wire"))
@@ -52,7 +52,7 @@ class ForkProxy(http.server.BaseHTTPRequestHandler):
 def forked_chain(bin_dir, list_bytes, prepare=lambda c: None):
     """A running chain whose blocks have access lists of `c.list_bytes`."""
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, contextlib.ExitStack() as stack, \
-            cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, payload_bytes=2000) as c:
+            cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, payload_bytes=2000, flags=[USUAL_DEADLINE]) as c:
         c.list_bytes = list_bytes
         prepare(c)
         for n in c.nodes:

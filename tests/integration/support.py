@@ -13,6 +13,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
 import cluster as cl
 
+# Short blocks make a test fast, but they shorten the progress deadline too. At 250 ms blocks, another test that delays
+# one disk write by 0.8 s would cause a failover. This is the deadline of 1 s blocks.
+USUAL_DEADLINE = "--failover.min-deadline=2300ms"
+
 
 def wall_ms():
     return int(time.time() * 1000)
@@ -24,6 +28,7 @@ def running_cluster(bin_dir, **options):
     chain."""
     directory = tempfile.mkdtemp(prefix="op-conductor-test-")
     c = cl.Cluster(directory, bin_dir=bin_dir, **options)
+    c.flags.insert(0, USUAL_DEADLINE)
     passed = False
     try:
         c.start()
