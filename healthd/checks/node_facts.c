@@ -32,8 +32,11 @@ void node_facts_note_status(struct node_facts *f, const struct node_status *s, s
         h->rewound_from = f->head;
         h->rewound_to = s->unsafe_head;
     }
-    if (s->unsafe_head.number > f->head.number)
+    /* An op-node on orphaned blocks can leave each replayed block before a status shows it, so its head never seems to
+     * advance. A loss of blocks therefore explains only the first such rewind. */
+    if (s->unsafe_head.number > f->head.number || f->is_head_posted)
         f->may_have_lost_blocks = false;
+    f->is_head_posted = false;
     /* facts.ancestor is the ancestor of op-node's head at a height that consensus has asked about. A new head may be on
      * another branch, so forget that ancestor. */
     if (!block_id_equal(&s->unsafe_head, &f->head))
@@ -50,6 +53,8 @@ void node_facts_set_query(struct node_facts *f, const struct msg_evidence_query 
 
 void node_facts_note_posted(struct node_facts *f, const struct block_id *block)
 {
-    if (block->number > f->head.number)
-        f->head = *block;
+    if (block->number <= f->head.number)
+        return;
+    f->head = *block;
+    f->is_head_posted = true;
 }

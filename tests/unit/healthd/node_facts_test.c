@@ -201,6 +201,20 @@ static void test_l1_reorgs_and_skips_are_counted(void **state)
     }
 }
 
+static void test_a_loss_of_blocks_explains_one_rewind_from_a_replayed_block(void **state)
+{
+    const struct block_id next = block(120, 1);
+    (void)state;
+    see_head(119);
+    facts.may_have_lost_blocks = true;
+    for (uint64_t rewinds = 0; rewinds < 3; rewinds++) {
+        node_facts_note_posted(&facts, &next);
+        see_head(0);
+        see_head(119);
+        assert_int_equal(health.rewind_count, rewinds);
+    }
+}
+
 static void test_a_rewind_from_a_block_that_no_status_has_shown(void **state)
 {
     const struct block_id none = {0}, next = block(120, 1);
@@ -231,6 +245,7 @@ int main(void)
         T(test_a_possible_loss_of_blocks_is_no_rewind),
         T(test_the_ancestor_is_that_of_one_head),
         T(test_l1_reorgs_and_skips_are_counted),
+        T(test_a_loss_of_blocks_explains_one_rewind_from_a_replayed_block),
         T(test_a_rewind_from_a_block_that_no_status_has_shown),
     };
     return cmocka_run_group_tests_name("node facts", tests, NULL, NULL);
