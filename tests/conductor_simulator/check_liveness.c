@@ -189,6 +189,10 @@ static void wait_a_little(struct world *w, struct wait *wait)
     faults_run_recurring(w, LOOK_MS);
     const bool imports = (healed->truth.flaws & FLAW(BEHIND)) != 0 && healed->opnode.head != head &&
                          !block_is_ancestor(w, wait->head, head);
+    /* A client that has missed half an hour reads L1 for minutes, and the chain goes on meanwhile. Until the client
+     * reaches a block that the quorum retains, no conductor can make it faster. */
+    if (liveness_has_taken_unretained_block(healed, head))
+        wait->batched = w->l1.blocks[w->l1.head].batched;
     wait->credit_ms += w->replica.catch_up_ms - before.catch_up_ms;
     uint64_t client_ms = earlier(LOOK_MS, wait->credit_ms);
     wait->credit_ms -= client_ms;

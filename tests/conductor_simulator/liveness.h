@@ -91,5 +91,8 @@ enum liveness_exception liveness_find_exception(struct world *w);
 const char *liveness_name_exception(enum liveness_exception exception);
 /* Its client starts, resets, or reads L1 up to the L2 block `batched`. No conductor can shorten that. */
 bool liveness_is_client_busy(const struct host *h, uint32_t batched);
+/* Returns whether op-node has advanced from `previous_head` to a block that is on L1, and that the quorum does not
+ * retain. */
+bool liveness_has_taken_unretained_block(const struct host *h, uint32_t previous_head);
 
 #endif

@@ -47,18 +47,22 @@ static bool has_lost_entries(const struct world *w)
     return !is_quorum(w, whole);
 }
 
+static bool is_retained_by_quorum(const struct world *w, uint32_t block)
+{
+    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (is_healed_voter(h) && retained_payloads_has(h, &w->blocks[block].id))
+            return true;
+    return false;
+}
+
 /* The healed sequencer lacks a block that is neither on L1 nor retained by a member of the quorum. */
 static bool lacks_source(const struct world *w)
 {
     const uint32_t own = w->liveness.healed->opnode.client_head;
     for (uint32_t b = w->chain_head; !block_is_ancestor(w, b, own) && !block_is_ancestor(w, b, find_batched(w));
-         b = w->blocks[b].parent) {
-        bool is_retained = false;
-        for (const struct host *h = w->hosts; h < w->hosts + w->host_count && !is_retained; h++)
-            is_retained = is_healed_voter(h) && retained_payloads_has(h, &w->blocks[b].id);
-        if (!is_retained && (b != w->chain_head || w->blocks[b].built_ms + TIMELY_MS < w->now_ms))
+         b = w->blocks[b].parent)
+        if (!is_retained_by_quorum(w, b) && (b != w->chain_head || w->blocks[b].built_ms + TIMELY_MS < w->now_ms))
             return true;
-    }
     return false;
 }
 
@@ -224,6 +228,13 @@ enum liveness_exception liveness_find_exception(struct world *w)
     if (is_unconfirmed(w) || is_wrongly_accused(w))
         return EXCEPTION_UNCONFIRMED;
     return is_at_safe_lag(w) ? EXCEPTION_SAFE_LAG : EXCEPTION_NONE;
+}
+
+bool liveness_has_taken_unretained_block(const struct host *h, uint32_t previous_head)
+{
+    const uint32_t head = h->opnode.head;
+    return head != previous_head && block_is_ancestor(h->world, previous_head, head) &&
+           block_is_ancestor(h->world, head, find_batched(h->world)) && !is_retained_by_quorum(h->world, head);
 }
 
 bool liveness_is_client_busy(const struct host *h, uint32_t batched)
