@@ -13,6 +13,7 @@ NO_ELECTIONS = ["--raft.heartbeat-timeout=1s"]
 OPTIONS = {"block_time_ms": 1000, "flags": NO_ELECTIONS, "sim": ["--sim=no_sync=1"]}
 # A follower that replays every block waits for gossip only once in 30 s.
 REPAIR_NOTICED_S = 40
+PREFERRED = {0: ["--raft.priority=10"], 1: ["--raft.priority=9"]}
 
 
 def findings(node):
@@ -50,6 +51,33 @@ def successor_of_a_failed_signer_restarts(s):
     successor.kill_child("op-node")
     s.c.wait_sequencer(10, not_this=successor)
     assert s.c.wait_sequencer(15, not_this=lead) is successor
+
+
+def restart_failed_signers(s, end):
+    """Two voters with a higher priority have failed signers, and whichever leads is restarted before its followers can
+    tell. The third voter gets its turn all the same."""
+    *failed, healthy = s.c.nodes
+    for n in failed:
+        s.node_sim[n.index] = ["--sim=gossip_drop_out=100"]
+        s.switch(n, gossip_drop_out=100)
+    for _ in range(5):
+        if (lead := s.c.wait_sequencer(30)) is healthy:
+            break
+        time.sleep(3)
+        end(lead)
+        s.start(lead)
+    assert lead is healthy, f"{healthy.name} has not led after five restarts"
+    s.leads_for(healthy, 5)
+
+
+@scenario(**OPTIONS, node_flags=PREFERRED)
+def failed_signers_are_restarted(s):
+    restart_failed_signers(s, cl.Node.stop)
+
+
+@scenario(**OPTIONS, node_flags=PREFERRED)
+def failed_signers_are_killed(s):
+    restart_failed_signers(s, cl.Node.kill_tree)
 
 
 @scenario(**OPTIONS)

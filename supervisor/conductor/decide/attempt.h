@@ -59,7 +59,7 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
 /* Records a failed attempt if this node was elected during an outage, but could not commit its first entry. The
  * supervisor is never told that it leads then, and the others would otherwise keep choosing it as untried. */
 void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_outage);
-/* Notes that this node leads during a round. Returns whether a repair has earned it this attempt. */
+/* Notes that this node leads during an outage. Returns whether a repair has earned it this attempt. */
 bool attempt_note_leading(struct attempt *t);
 /* Notes that this node lost leadership before its attempt could help or miss a deadline. */
 void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result);

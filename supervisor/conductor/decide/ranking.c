@@ -293,6 +293,12 @@ unsigned rank_outranks(const struct rank *a, const struct rank *b)
     return criteria;
 }
 
+bool rank_has_earlier_turn(const struct rank *a, const struct rank *b)
+{
+    return a->eligibility == ELIGIBILITY_FULL && a->faults[CRITERION_ATTEMPT] == ATTEMPT_NONE &&
+           b->faults[CRITERION_ATTEMPT] == ATTEMPT_NONE && a->repair >= b->repair && a->attempt_term < b->attempt_term;
+}
+
 struct candidate {
     const struct page_server *server;
     struct rank rank;

@@ -114,6 +114,9 @@ struct rank rank_of(const struct msg_status_report *report, const struct rank_ba
  * faults count only if both nodes are fully eligible. Between less eligible nodes, those criteria do not show
  * which node is more likely to be able to build a block. */
 unsigned rank_outranks(const struct rank *a, const struct rank *b);
+/* Returns whether both nodes await an attempt, and that of `a` comes first because `b` has failed more recently. That
+ * justifies no transfer, but it goes before --raft.priority in an election. */
+bool rank_has_earlier_turn(const struct rank *a, const struct rank *b);
 
 /* The voters that rank_find_best() skips or ranks lower. */
 struct rank_filter {

@@ -167,6 +167,36 @@ static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
 }
 
+static void a_repaired_leader_has_its_turn_before_any_round(void **state)
+{
+    (void)state;
+    follow_b();
+    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
+    stay(7000, f->consensus.head.number, NODE_NO);
+    f->more.failing = 0;
+    stay(2000, f->consensus.head.number, NODE_NO);
+    assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
+    lead_again();
+    build_blocks(1, 1000);
+    assert_int_equal(f->record.attempt.round.repaired_leaders, 1U << A);
+    report_gossip(A, GOSSIP_RECEIVED);
+    build_blocks(5, 1000);
+    assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
+}
+
+static void a_voter_that_has_had_its_turn_campaigns_later(void **state)
+{
+    (void)state;
+    fake_leadership(f, 2, false, "b");
+    report_of(B)->attempt.round = (struct round_id){f->record.attempt.round.number + 1, 0, 1U << A};
+    stay(7000, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
+    assert_true(f->record.campaigns_later);
+    report_attempt(C, ATTEMPT_NONE, 2);
+    stay(250, 16, NODE_NO);
+    assert_false(f->record.campaigns_later);
+}
+
 static void a_change_of_the_membership_begins_a_new_round_if_positions_matter(void **state)
 {
     (void)state;
@@ -505,6 +535,8 @@ int main(void)
         TR(a_repair_goes_first_only_while_it_is_recent),
         TR(but_it_stays_before_the_voters_without_one),
         TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
+        TR(a_repaired_leader_has_its_turn_before_any_round),
+        TR(a_voter_that_has_had_its_turn_campaigns_later),
         TR(a_change_of_the_membership_begins_a_new_round_if_positions_matter),
         TR(until_then_it_is_no_target),
         TR(no_attempt_fails_while_the_conductor_is_paused),

@@ -24,6 +24,8 @@ int setup_three(void **state)
     report_gossip(A, GOSSIP_RECEIVED);
     build_blocks(3, 1000);
     report_gossip(A, GOSSIP_UNKNOWN);
+    for (unsigned i = A; i <= C; i++)
+        report_of(i)->attempt.round = f->record.attempt.round;
     return 0;
 }
 
