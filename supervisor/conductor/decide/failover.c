@@ -86,7 +86,8 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
     const uint32_t unreachable = rank_unreachable_members(k);
     const struct page_server *to_repaired = rank_find_way_to_repaired_voter(k);
 
-    if (to_repaired != NULL)
+    /* A leader that commits blocks gains nothing from a repaired voter without peers, which untried_voters omits. */
+    if (to_repaired != NULL && (!commits_blocks || (to_repaired->report.attempt.untried_voters & unreachable) != 0))
         return to_repaired;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
         /* A leader whose blocks are slow or unpublished gives way only to a voter that has not tried yet. */

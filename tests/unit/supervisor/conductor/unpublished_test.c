@@ -25,6 +25,22 @@ static void the_first_leader_returns_if_nobody_publishes(void **state)
     expect_target("c");
 }
 
+static void a_repaired_voter_without_peers_is_not_worth_an_indirect_transfer(void **state)
+{
+    (void)state;
+    struct page_server *d = fake_add_server(f, "d", READY_OK);
+    d->contact_age_ms = UINT64_MAX;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
+    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    miss_gossip();
+    build_blocks(10, 1000);
+    assert_false(is_transferring());
+    report_of(C)->attempt.untried_voters = 1U << 3;
+    assert_in_range(ms_until_transfer(1000), 0, 1000);
+    expect_target("c");
+}
+
 static void the_first_leader_stays_for_30_s(void **state)
 {
     (void)state;
@@ -307,6 +323,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TR(the_first_leader_returns_if_nobody_publishes),
+        TR(a_repaired_voter_without_peers_is_not_worth_an_indirect_transfer),
         TR(the_first_leader_stays_for_30_s),
         TR(long_attempts_shorten_that_backoff),
         TR(but_only_if_one_of_them_has_stalled),
