@@ -54,7 +54,7 @@ void gossip_on_derived_head(struct gossip *g, uint64_t number)
     g->knows_head = g->knows_head || number != 0;
 }
 
-void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
+void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, enum replay_kind kind,
                       uint64_t now_ns)
 {
     const uint64_t head = result->head.number;
@@ -74,19 +74,21 @@ void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, ui
         g->has_failed = false;
         return;
     }
-    if (now_ns < g->probe_ns && is_current) {
+    if (now_ns < g->probe_ns && kind != REPLAY_BACKLOG) {
         if (!is_missing(g)) /* op-node has caught up, so the next block tests gossip again. */
             g->probe_ns = 0;
         return;
     }
-    if (missed == 0)
+    /* A chain that catches up after a stall commits dozens of blocks during each replay. If gossip loses one of them,
+     * the next replay is needed too, although the leader publishes well. */
+    if (missed == 0 || (kind == REPLAY_BURST && g->misses > 0))
         return;
     g->misses++;
     g->missed_blocks += missed;
     /* While op-node or the chain catches up, a missed block says nothing about the leader's gossip, because gossip
      * rejects blocks with old timestamps and cannot fill a gap. Discard the count of missed blocks, and replay without
      * waiting for gossip for a while. */
-    if (!is_current) {
+    if (kind == REPLAY_BACKLOG) {
         g->missed_blocks = 0;
         g->misses = 1;
         g->probe_ns = now_ns + LIMIT_GOSSIP_CATCH_UP_MS * MS_NS;

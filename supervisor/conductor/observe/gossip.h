@@ -27,6 +27,13 @@ struct gossip {
     uint64_t missed_blocks; /* The number of blocks in the replays that `misses` counts. */
 };
 
+/* What the blocks of a replay show about gossip. */
+enum replay_kind {
+    REPLAY_CURRENT, /* Gossip should have brought each of them. */
+    REPLAY_BURST,   /* They were committed much faster than the block time. */
+    REPLAY_BACKLOG, /* The chain or this node's op-node is so far behind that they show nothing. */
+};
+
 /* Discards all observations. Call this after a change of leader or a rewind. */
 void gossip_reset(struct gossip *g, const struct known_cluster *k);
 /* Notes that op-node does not answer, or has restarted. Only later blocks can show whether gossip works. */
@@ -35,9 +42,8 @@ void gossip_on_silence(struct gossip *g, const struct known_cluster *k);
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns);
 /* Notes an unsafe head that op-node has derived from L1. */
 void gossip_on_derived_head(struct gossip *g, uint64_t number);
-/* Notes the result of a replay up to block `target`. Blocks that had to be replayed count as missed by gossip.
- * `is_current` says that neither the chain nor this node's op-node is catching up. */
-void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, bool is_current,
+/* Notes the result of a replay up to block `target`. Blocks that had to be replayed count as missed by gossip. */
+void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, enum replay_kind kind,
                       uint64_t now_ns);
 /* Returns how long to wait for gossip before replaying the next block. `interval_ns` is the time between the last two
  * commits. */

@@ -7,6 +7,9 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
+/* The blocks of a replay are a burst if they cover this much more time than twice the wait for them. */
+#define BURST_MS 5000
+
 void replay_watch_gossip(struct sequencer *q)
 {
     const struct facts *f = q->facts;
@@ -86,6 +89,19 @@ void replay_on_time(struct sequencer *q)
     (void)sequencer_send(q, ROLE_CONSENSUS, MSG_EXPORT, replay->request_id, &body, -1);
 }
 
+static enum replay_kind classify_replay(const struct sequencer *q, const struct msg_export_result *res)
+{
+    const struct facts *f = q->facts;
+    const uint64_t waited_ms = (f->now_ns - q->replay.awaited_ns) / MS_NS;
+    const uint64_t chain_ms = saturating_sub(res->record_count, 1) * f->timing.intervals.block_ms;
+
+    /* A partial export counts as a backlog only if it holds the maximum number of blocks. A few large blocks can also
+     * fill an export, and those must still count as missed by gossip. */
+    if (res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX)
+        return REPLAY_BACKLOG;
+    return chain_ms > 2 * waited_ms + BURST_MS ? REPLAY_BURST : REPLAY_CURRENT;
+}
+
 void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
 {
     const struct facts *f = q->facts;
@@ -110,10 +126,7 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->posted_l1 = f->node.health.derived_l1;
     }
     replay->target = res->head.number;
-    /* While op-node catches up on a backlog, a replay does not show that gossip is broken. A partial export counts as a
-     * backlog only if it holds the maximum number of blocks. A few large blocks can also fill an export, and those must
-     * still count as missed by gossip. */
-    replay->is_backlog = res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX;
+    replay->kind = classify_replay(q, res);
     replay->posted_from = f->node.health.unsafe_head.number;
     replay->not_before_ns = cmd.deadline_mono_ns + LIMIT_RESPONSE_MS * MS_NS;
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, replay->request_id, &cmd, msg->fd);
@@ -124,7 +137,7 @@ static void note_gossip(struct sequencer *q, const struct msg_node_result *res)
     const struct facts *f = q->facts;
     const uint64_t now_s = facts_cluster_wall_ms(f) / 1000, probe_ns = q->gossip.probe_ns;
     const bool is_fresh = now_s <= f->node.health.unsafe_timestamp + LIMIT_FRESH_MS / 1000;
-    gossip_on_replay(&q->gossip, res, q->replay.target, is_fresh && !q->replay.is_backlog, f->now_ns);
+    gossip_on_replay(&q->gossip, res, q->replay.target, is_fresh ? q->replay.kind : REPLAY_BACKLOG, f->now_ns);
     if (probe_ns <= f->now_ns && q->gossip.probe_ns > f->now_ns)
         LOG_WARN("op-node is not receiving blocks over P2P in time; replaying them from consensus. If this repeats, "
                  "check its peers and the leader's signer",

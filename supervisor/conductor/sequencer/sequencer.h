@@ -77,7 +77,7 @@ struct replay {
     uint64_t awaited_ns;     /* When the wait for `awaited` began. */
     struct block_id applied; /* The newest acknowledged block whose log entry this node is known to have applied. */
     uint64_t target;         /* The number of the last block in the newest replay. */
-    bool is_backlog;         /* op-node lacked more than EXPORT_BLOCKS_MAX blocks at the newest replay. */
+    enum replay_kind kind;   /* What the newest replay shows about gossip, unless its blocks are too old. */
     uint64_t request_id;     /* The ID of the newest export request, and of the healthd command that follows it. */
     uint64_t not_before_ns;
     unsigned failures;    /* The number of consecutive failed replays. */

@@ -192,6 +192,22 @@ static void a_backlog_is_no_evidence_against_gossip(void **state)
     assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
 }
 
+static void a_burst_does_not_confirm_a_miss(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000;
+    check_after(1000, 7);
+    expect_replay(7, 10, 3);
+    acknowledge(30);
+    check_after(1800, 10);
+    expect_replay(10, 30, 20);
+    assert_int_not_equal(f->record.failover.gossip, GOSSIP_MISSING);
+    acknowledge(31);
+    check_after(3000, 30);
+    expect_replay(30, 31, 1);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_MISSING);
+}
+
 static void the_report_overtakes_the_commit_index(void **state)
 {
     (void)state;
@@ -390,6 +406,7 @@ int main(void)
         TF(gossip_goes_first_while_it_works),
         TF(old_blocks_are_no_evidence_against_gossip),
         TF(every_miss_waits_for_a_slow_import),
+        TF(a_burst_does_not_confirm_a_miss),
         TF(the_report_overtakes_the_commit_index),
         TF(blocks_from_l1_end_the_evidence_for_gossip),
         TF(a_replay_that_finds_derived_blocks_is_no_evidence_for_gossip),
