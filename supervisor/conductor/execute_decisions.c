@@ -122,15 +122,6 @@ static bool keeps_repair(const struct conductor *c, const struct round_step *ste
     return !cluster_is_led_here(&c->facts.cluster) && (step->is_head_stale || (is_new && !is_published));
 }
 
-/* Returns whether this node leads in an outage. That need not have begun a round. Suppose that A and B have failed
- * signers, and that whichever leads is restarted before its followers can tell. No attempt ever has a result. Each
- * restart would count as a first repair, and a healthy C would never lead. */
-static bool is_making_attempt(const struct conductor *c)
-{
-    const bool is_unproven = c->tenure.term.has_started && !c->attempt.is_repair_old;
-    return cluster_is_led_here(&c->facts.cluster) && (c->round.is_under_way || is_unproven);
-}
-
 /* Records how this node's attempt is going, and ends the round if it is over. Returns whether that has changed this
  * node's result or the round, which makes the assessment outdated. */
 static bool update_round(struct conductor *c)
@@ -141,7 +132,8 @@ static bool update_round(struct conductor *c)
     const bool is_outage = round_is_outage(&c->round, f);
     attempt_update(&c->attempt, f, &c->assessment, is_outage);
     attempt_watch_elections(&c->attempt, f, is_outage);
-    if (is_making_attempt(c) && attempt_note_leading(&c->attempt))
+    if (cluster_is_led_here(&f->cluster) &&
+        attempt_note_leading(&c->attempt, f->cluster.led_term, c->tenure.term.has_started, c->round.is_under_way))
         f->round.repaired_leaders |= cluster_own_bit(&f->cluster);
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.has_timely_block)

@@ -422,6 +422,7 @@ static const struct scenario SCENARIOS[] = {
     {"a return of L1 among rejected starts", scenario_return_among_rejected_starts, 0, true},
     {"a restart loop", scenario_restart_loop, 0, false},
     {"restart loops with failed signers", scenario_unpublished_restart_loops, 0, false},
+    {"restarts of leaders with failed signers", scenario_unpublished_leaders_restart, 0, false},
     {"many faults", scenario_many_faults, SHARES, false},
 };
 

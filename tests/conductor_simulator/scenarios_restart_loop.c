@@ -71,3 +71,45 @@ void scenario_unpublished_restart_loops(struct world *w)
     expect_settled(w);
     w->liveness.is_on = false;
 }
+
+static void restart_leader(struct host *h, uint64_t way)
+{
+    if (way == 0 && h->managed)
+        supervisor_admin(h, ADMIN_NODE_RESTART, "");
+    else if (way == 1)
+        supervisor_shutdown(h);
+    else
+        restart(h, way == 2, 50);
+}
+
+/* All signers but one have failed, and whichever of those sequencers leads is restarted before a follower can be sure
+ * that it publishes nothing. */
+void scenario_unpublished_leaders_restart(struct world *w)
+{
+    const struct host *healthy = scenarios_find_other_sequencer(w, expect_calm(w));
+    if (truth_count_sequencers(w) < 3)
+        return;
+    const uint64_t turn_ms = 500 + dice_below(&w->dice, 3 * w->block_time_ms), way = dice_below(&w->dice, 4);
+    /* Each further sequencer may lead once before its first restart, and once after it. */
+    const uint64_t bound_ms = UNPUBLISHED_MAX_MS + 2 * (turn_ms + w->block_time_ms) * (truth_count_sequencers(w) - 3);
+    const uint64_t begin_ms = w->now_ms;
+
+    w->liveness.is_on = true; /* The rules about progress and transfers do not allow for restart loops. */
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h != healthy)
+            faults_hit(h, HOST_SIGNER_FAILS, NEVER);
+    while (w->replica.published_ms <= begin_ms + w->block_time_ms) {
+        if (w->now_ms > begin_ms + bound_ms)
+            world_fail(w, "no block is published for %" PRIu64 " ms beside a healthy voter", bound_ms);
+        struct host *leader = world_find_leader(w);
+        const bool is_due = leader != NULL && leader != healthy && leader->opnode.active;
+        run_ms(w, is_due ? turn_ms : 50);
+        if (is_due && world_find_leader(w) == leader)
+            restart_leader(leader, way);
+        while (is_due && leader->leaving && leader->sup.up)
+            run_ms(w, 50);
+    }
+    faults_end(w, false);
+    expect_settled(w);
+    w->liveness.is_on = false;
+}

@@ -27,7 +27,7 @@ oc_add_scenarios(standby a_standby_replaces_a_dead_voter a_drained_standby_is_no
 oc_add_scenarios(useless_leader paused_node_with_the_longest_log stopped_node_with_the_longest_log
                  leader_whose_rpcd_keeps_dying)
 oc_add_scenarios(failover_policy one_heavy_block leader_signer_fails pause_then_transfer)
-oc_add_scenarios(publishing failed_signers_are_restarted failed_signers_are_killed)
+oc_add_scenarios(publishing conductors_of_failed_signers_crash op_nodes_of_failed_signers_restart)
 oc_add_scenarios(rounds repaired_voter_after_a_vain_repair slow_successor_after_a_hang
                  leader_loses_its_peers_and_followers_one)
 oc_add_scenarios(operating rolling_restart tokens_on_a_running_cluster witness_and_two_sequencers removed_leader_is_added_again

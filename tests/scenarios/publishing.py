@@ -53,31 +53,38 @@ def successor_of_a_failed_signer_restarts(s):
     assert s.c.wait_sequencer(15, not_this=lead) is successor
 
 
-def restart_failed_signers(s, end):
+def restart_failed_signers(s, restart):
     """Two voters with a higher priority have failed signers, and whichever leads is restarted before its followers can
     tell. The third voter gets its turn all the same."""
     *failed, healthy = s.c.nodes
     for n in failed:
-        s.node_sim[n.index] = ["--sim=gossip_drop_out=100"]
         s.switch(n, gossip_drop_out=100)
+    started = time.monotonic()
     for _ in range(5):
         if (lead := s.c.wait_sequencer(30)) is healthy:
             break
-        time.sleep(3)
-        end(lead)
-        s.start(lead)
+        time.sleep(max(0, started + 3 - time.monotonic()))
+        restart(lead)
+        started = time.monotonic()
+        s.wait_ready(lead)
+        s.switch(lead, gossip_drop_out=100)
     assert lead is healthy, f"{healthy.name} has not led after five restarts"
     s.leads_for(healthy, 5)
 
 
 @scenario(**OPTIONS, node_flags=PREFERRED)
-def failed_signers_are_restarted(s):
-    restart_failed_signers(s, cl.Node.stop)
+def conductors_of_failed_signers_restart(s):
+    restart_failed_signers(s, lambda n: (n.stop(), s.start(n)))
 
 
 @scenario(**OPTIONS, node_flags=PREFERRED)
-def failed_signers_are_killed(s):
-    restart_failed_signers(s, cl.Node.kill_tree)
+def conductors_of_failed_signers_crash(s):
+    restart_failed_signers(s, lambda n: (n.kill_tree(), s.start(n)))
+
+
+@scenario(**OPTIONS, node_flags=PREFERRED)
+def op_nodes_of_failed_signers_restart(s):
+    restart_failed_signers(s, lambda n: n.ctl("--yes", "node", "restart"))
 
 
 @scenario(**OPTIONS)

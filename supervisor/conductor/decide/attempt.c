@@ -38,6 +38,7 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
     t->round = f->round.number;
     t->result = result;
     t->is_repaired = false;
+    t->unproven_term = 0;
     if (was_repaired_in_vain) {
         /* This backoff starts as in a stall, whatever the result. Otherwise a slow voter whose first restart did not
          * help would wait for five minutes after the one that did. */
@@ -48,7 +49,7 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
 
 static void apply_repair(struct attempt *t)
 {
-    t->ready_ns = 0;
+    t->ready_ns = t->unproven_term = 0;
     t->has_pending_repair = t->is_repair_old = false;
     t->is_repaired = true;
     t->result = ATTEMPT_NONE;
@@ -79,9 +80,16 @@ static void update_as_leader(struct attempt *t, const struct facts *f, const str
 }
 
 /* The other members know of an attempt that this conductor made before it restarted. The restart counts as a repair,
- * but only after a backoff as long as that of the round. */
+ * but only after a backoff as long as that of the round. If no attempt has failed, the cluster may well be healthy, and
+ * a hold-down would hinder a rolling restart. */
 static void recall_after_restart(struct attempt *t, const struct facts *f)
 {
+    if (!round_has_failed_attempts(f)) {
+        t->has_led_after_repair = t->has_pending_repair = true;
+        t->unproven_term = f->cluster.last.term;
+        return;
+    }
+
     const uint64_t backoff_ms = round_next_backoff_ms(f->round.last_backoff_ms, ATTEMPT_STALLED);
     *t = (struct attempt){.round = f->round.number,
                           .result = ATTEMPT_EXITED,
@@ -100,6 +108,12 @@ static void update_as_follower(struct attempt *t, const struct facts *f, const s
         t->has_pending_repair = true;
     if (!t->has_pending_repair || f->now_ns < t->repair_after_ns)
         return;
+    /* Suppose that A and B have failed signers, and that whichever leads is restarted before its followers can tell. No
+     * attempt ever has a result. If each restart went before the other voters, a healthy C would never lead. */
+    if (t->unproven_term != 0) {
+        t->term = t->unproven_term;
+        t->repair_backoff_ms = max_u64(t->repair_backoff_ms, LIMIT_BACKOFF_FIRST_MS);
+    }
     apply_repair(t);
     if (is_outage && t->first_ready_ns == 0)
         t->first_ready_ns = UINT64_MAX;
@@ -143,11 +157,16 @@ void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_o
     t->elected_term = term;
 }
 
-bool attempt_note_leading(struct attempt *t)
+bool attempt_note_leading(struct attempt *t, uint64_t term, bool has_started, bool is_round_under_way)
 {
-    if (t->is_repaired)
+    const bool is_unproven = t->is_repaired && has_started && !t->is_repair_old;
+    const bool has_turn = is_unproven || (t->is_repaired && is_round_under_way);
+
+    if (is_unproven)
+        t->unproven_term = term;
+    if (has_turn)
         t->has_led_after_repair = true;
-    return t->is_repaired;
+    return has_turn;
 }
 
 void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result)
@@ -180,7 +199,7 @@ void attempt_note_head_replaced(struct attempt *t)
 
 void attempt_note_timely_block(struct attempt *t)
 {
-    t->repair_backoff_ms = t->repair_after_ns = t->first_ready_ns = 0;
+    t->repair_backoff_ms = t->repair_after_ns = t->first_ready_ns = t->unproven_term = 0;
     t->is_repair_old = true;
 }
 

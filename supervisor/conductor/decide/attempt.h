@@ -27,6 +27,8 @@ struct attempt {
     bool has_pending_repair;    /* A repair was seen, and counts from `repair_after_ns`. */
     uint64_t repair_backoff_ms; /* The backoff after the last repair that did not help, or 0. */
     uint64_t repair_after_ns;
+    /* The term in which this node has sequenced since its repair, with neither a result nor a timely block, or 0. */
+    uint64_t unproven_term;
     uint64_t ready_ns; /* Since when this node has been healthy enough to lead, at most since its last repair. */
     /* The same for the first repair that it had during this outage. It is 0 without one, and UINT64_MAX until then. */
     uint64_t first_ready_ns;
@@ -59,8 +61,8 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
 /* Records a failed attempt if this node was elected during an outage, but could not commit its first entry. The
  * supervisor is never told that it leads then, and the others would otherwise keep choosing it as untried. */
 void attempt_watch_elections(struct attempt *t, const struct facts *f, bool is_outage);
-/* Notes that this node leads during an outage. Returns whether a repair has earned it this attempt. */
-bool attempt_note_leading(struct attempt *t);
+/* Notes that this node leads `term`. Returns whether that is an attempt which a repair in this outage has earned it. */
+bool attempt_note_leading(struct attempt *t, uint64_t term, bool has_started, bool is_round_under_way);
 /* Notes that this node lost leadership before its attempt could help or miss a deadline. */
 void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result);
 /* Notes that op-node has restarted, or that a failing health check passes again. */

@@ -70,6 +70,11 @@ static struct survey take_survey(const struct facts *f, enum attempt_result own)
     return survey;
 }
 
+bool round_has_failed_attempts(const struct facts *f)
+{
+    return f->round.last_backoff_ms != 0 || take_survey(f, ATTEMPT_NONE).results != 0;
+}
+
 /* It is not enough that no follower has missed a block yet. Suppose that A and B have failed signers, and that their
  * op-nodes restart in turn every few seconds. Each attempt would seem to end the outage, so each restart would be a
  * first repair, and a healthy C would never lead. Only a chain that is catching up needs no receipt, because its

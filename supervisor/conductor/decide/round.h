@@ -67,6 +67,9 @@ static inline uint64_t round_repaired_turn_ns(const struct round *r)
  * before any deadline. No round would begin, and they would take turns forever. */
 bool round_is_outage(const struct round *r, const struct facts *f);
 
+/* Returns whether the other members' reports show a failed attempt in this outage. */
+bool round_has_failed_attempts(const struct facts *f);
+
 /* Returns the backoff after attempts whose best result was `result`. `last_ms` is the previous backoff, or 0. */
 uint64_t round_next_backoff_ms(uint64_t last_ms, enum attempt_result result);
 

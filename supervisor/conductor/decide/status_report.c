@@ -143,8 +143,8 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
     r->rank_inputs.eligibility = a->peers.eligibility;
     const struct rank own = rank_of(r, &a->baseline);
     (void)rank_find_best(&a->baseline, &others, &best);
-    r->campaigns_later = own.eligibility <= ELIGIBILITY_MAYBE || rank_outranks(&best, &own) != 0 ||
-                         rank_has_earlier_turn(&best, &own);
+    r->campaigns_later =
+        own.eligibility <= ELIGIBILITY_MAYBE || rank_outranks(&best, &own) != 0 || rank_has_earlier_turn(&best, &own);
     if (!r->campaigns_later && facts_is_current(f))
         r->priority = f->opts->raft_priority;
 }

@@ -189,8 +189,9 @@ static void a_voter_that_has_had_its_turn_campaigns_later(void **state)
     (void)state;
     fake_leadership(f, 2, false, "b");
     report_of(B)->attempt.round = (struct round_id){f->record.attempt.round.number + 1, 0, 1U << A};
-    stay(7000, 16, NODE_NO);
+    stay(500, 16, NODE_NO);
     assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
     assert_true(f->record.campaigns_later);
     report_attempt(C, ATTEMPT_NONE, 2);
     stay(250, 16, NODE_NO);
