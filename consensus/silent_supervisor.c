@@ -86,6 +86,10 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, const stru
         return true;
     if (report.attempt.has_no_peers != 0) /* It would publish nothing itself. */
         return false;
+    /* Followers can keep confirming blocks that users get late, as when the leader loses its peers every few seconds
+     * and their execution clients fill the gaps. Only its supervisor could notice that. */
+    if (silent_ms > LIMIT_LASTING_FAULT_MS)
+        return true;
     /* A voter that was behind even before the silence has a fault of its own. */
     const bool has_become_stale =
         status_report_has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;

@@ -176,6 +176,8 @@ static void test_a_sequencer_that_goes_on(void **state)
     assert_int_equal(find_target(NOW), 3);
     f.statuses[1].record.failover.gossip = GOSSIP_RECEIVED;
     assert_int_equal(find_target(NOW), 0);
+    f.statuses[0].age_ms = 31000;
+    assert_int_equal(find_target(NOW), 3);
 }
 
 /* A voter whose op-node has left the orphaned blocks, or is still on them, is not fully eligible. */
