@@ -68,8 +68,10 @@ static bool falls_behind(const struct host *h)
     const struct world *w = h->world;
     uint64_t timestamp_ms = w->blocks[h->opnode.head].slot_ms / 1000 * 1000;
     uint64_t slow_ms = truth_last_ms(h, FLAW(SLOW_BLOCKS));
-    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
-        slow_ms = later(slow_ms, truth_last_ms(other, FLAW(SLOW_DISK))); /* the quorum may need it */
+    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++) { /* the quorum may need it */
+        slow_ms = later(slow_ms, truth_last_ms(other, FLAW(SLOW_DISK)));
+        slow_ms = later(slow_ms, earlier(other->storage.hangs_until_ms, w->now_ms));
+    }
     return is_recent(w, slow_ms, STALE_MS) &&
            !is_recent(w, h->truth.elected_ms, earlier(12000, 4 * w->block_time_ms)) &&
            (timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w) ||
@@ -182,6 +184,8 @@ void check_transfer(struct host *from, const struct host *to)
     /* The only follower drops gossip because of its own hidden fault. Trying it costs one more failover. */
     if (from->truth.suspected_until_ms > w->now_ms && to != NULL && (to->truth.flaws & FLAW(CLOCK)) != 0)
         truth_note_accident(w);
+    if (from->truth.suspected_until_ms > w->now_ms)
+        w->truth.is_trying_publishers = true;
     if (from->truth.handed_term != term) {
         check_rate(from);
         deadline_note_transfer(from);

@@ -317,8 +317,11 @@ void operator_choose_head(struct world *w)
     }
     const struct recovery_advice *advice = &leader->cons_page.body.recovery;
     const struct block_id checked = find_unproven(w, advice->head), other_branch = find_other_branch(w, advice);
+    /* The op-nodes can be stuck because their own head is orphaned too. It is still a step in the right direction. */
+    const bool is_orphaned =
+        hash_is_known(checked.hash) && !block_is_good(w, block_find(w, checked.hash)) && !operator_is_needless(w);
     if ((advice->state == RECOVERY_UNPROVEN && hash_is_known(checked.hash)) ||
-        (advice->state == RECOVERY_STUCK && is_unproven(w, &checked)))
+        (advice->state == RECOVERY_STUCK && (is_unproven(w, &checked) || is_orphaned)))
         operator_adopt_head(leader, &checked, true);
     else if (hash_is_known(other_branch.hash))
         operator_adopt_head(leader, &other_branch, true);

@@ -208,6 +208,7 @@ void truth_note_block(struct host *h)
         return;
     t->trouble_ms = w->now_ms;
     t->trouble_transfers = 0;
+    t->is_trying_publishers = false;
 }
 
 void truth_note_gossip(struct host *h, bool is_received)
@@ -245,7 +246,7 @@ unsigned truth_count_sequencers(const struct world *w)
 
 bool truth_is_settled(const struct world *w)
 {
-    return w->truth.calm_ms != 0 && w->now_ms >= w->truth.calm_ms + SETTLED_MS;
+    return w->truth.calm_ms != 0 && w->now_ms >= w->truth.calm_ms + SETTLED_MS && !w->truth.is_trying_publishers;
 }
 
 uint64_t truth_write_ms(const struct world *w)

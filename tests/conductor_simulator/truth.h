@@ -76,6 +76,9 @@ struct truth {
     unsigned unable_hosts; /* since then; a bit for each */
     /* Trouble ends with some blocks in a row that are on time. */
     unsigned blocks_in_a_row;
+    /* A leader has given way for publishing nothing, and no attempt has helped since. The blocks were on time
+     * throughout, but a fault that comes now is the second one in a round of failover. */
+    bool is_trying_publishers;
     uint64_t trouble_ms, trouble_transfers, transfer_ms;
     uint64_t block_faults;             /* `faults` at the last block */
     uint64_t late_ms;                  /* the last time at which a block was overdue */
