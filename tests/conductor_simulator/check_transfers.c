@@ -68,10 +68,10 @@ static bool falls_behind(const struct host *h)
     const struct world *w = h->world;
     uint64_t timestamp_ms = w->blocks[h->opnode.head].slot_ms / 1000 * 1000;
     uint64_t slow_ms = truth_last_ms(h, FLAW(SLOW_BLOCKS));
-    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++) { /* the quorum may need it */
-        slow_ms = later(slow_ms, truth_last_ms(other, FLAW(SLOW_DISK)));
-        slow_ms = later(slow_ms, earlier(other->storage.hangs_until_ms, w->now_ms));
-    }
+    for (const struct host *other = w->hosts; other < w->hosts + w->host_count; other++)
+        slow_ms = later(slow_ms, truth_last_ms(other, FLAW(SLOW_DISK))); /* the quorum may need it */
+    if (w->truth.slow_block.from_ms > h->truth.elected_ms)
+        slow_ms = later(slow_ms, w->truth.slow_block.to_ms);
     return is_recent(w, slow_ms, STALE_MS) &&
            !is_recent(w, h->truth.elected_ms, earlier(12000, 4 * w->block_time_ms)) &&
            (timestamp_ms + h->options.unsafe_interval_ms < world_true_ms(w) ||
@@ -153,6 +153,10 @@ void check_transfer_note_commit(struct world *w)
         w->truth.overdue_ms = w->now_ms;
     if (w->blocks[w->last_acked].slot_ms / 1000 * 1000 + w->hosts[0].options.unsafe_interval_ms < world_true_ms(w))
         w->truth.stale_ms = w->now_ms;
+    if (w->now_ms > w->truth.committed_ms + w->block_time_ms + LATE_SLACK_MS) {
+        w->truth.slow_block.from_ms = w->truth.committed_ms;
+        w->truth.slow_block.to_ms = w->now_ms;
+    }
     w->truth.committed_ms = w->now_ms;
 }
 
