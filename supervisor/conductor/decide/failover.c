@@ -98,12 +98,17 @@ static const struct page_server *find_intermediary(const struct known_cluster *k
     return NULL;
 }
 
+static bool has_transfer_failed(const struct situation *s, const struct page_server *target)
+{
+    return (s->tenure->term.failed_targets & cluster_member_bit(&s->facts->cluster, target)) != 0;
+}
+
 /* Returns whether a voter that only an intermediary reaches may be a better choice than `target`. */
 static bool may_hide_better_voter(const struct situation *s, const struct page_server *target, const struct rank *rank)
 {
     const struct known_cluster *k = &s->facts->cluster;
     /* The target may reach this leader, but no quorum. */
-    if ((s->tenure->term.failed_targets & cluster_member_bit(k, target)) != 0)
+    if (has_transfer_failed(s, target))
         return true;
     return rank->faults[CRITERION_ATTEMPT] != ATTEMPT_NONE ||
            (rank->repair == VISIBLE_REPAIR_NONE && rank_find_way_to_repaired_voter(k) != NULL);
@@ -293,7 +298,8 @@ struct failover failover_decide(const struct situation *s, const struct assessme
         return decide_indirect(s, a);
     if (may_hide_better_voter(s, out.target, &best)) {
         const struct failover indirect = decide_indirect(s, a);
-        if (indirect.target != NULL)
+        /* An intermediary that reaches no quorum would be chosen for every retry, and keep the target from its turn. */
+        if (indirect.target != NULL && !has_transfer_failed(s, indirect.target))
             return indirect;
     }
     out.why = explain(a, &own, out.outranked);

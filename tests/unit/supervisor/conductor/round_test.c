@@ -379,6 +379,28 @@ static void if_that_voter_is_repaired_it_goes_first(void **state)
     expect_target("c");
 }
 
+static void unless_the_transfer_to_the_intermediary_has_failed(void **state)
+{
+    (void)state;
+    struct page_server *d = fake_add_server(f, "d", READY_OK);
+    d->contact_age_ms = UINT64_MAX;
+    report_of(C)->attempt.eligibility = report_of(C)->rank_inputs.eligibility = ELIGIBILITY_NONE;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    (void)ms_until_transfer(0);
+    const struct fake_sent transfer = stop_for_transfer();
+    assert_string_equal(transfer.body.transfer.target_id, "c");
+    /* Nobody is a target until the backoff before another indirect transfer has passed. */
+    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 0;
+    report_of(B)->paused = 1;
+    fake_publish(f);
+    fake_transfer_result(f, transfer.request_id, OC_EDEADLINE);
+    stay(6000, 16, NODE_NO);
+    report_of(B)->paused = 0;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    stay(1000, 16, NODE_NO);
+    assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
+}
+
 static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
 {
     (void)state;
@@ -551,6 +573,7 @@ int main(void)
         TR(a_target_that_fails_does_not_hide_such_a_voter),
         TR(nor_does_a_target_that_has_had_its_attempt),
         TR(if_that_voter_is_repaired_it_goes_first),
+        TR(unless_the_transfer_to_the_intermediary_has_failed),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
