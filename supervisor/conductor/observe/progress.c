@@ -105,6 +105,14 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
     return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
 }
 
+/* Returns whether a chain that is far behind would need over five minutes to catch up at the pace of its last block.
+ * With blocks of 1.8 s instead of 2 s, a stall of one minute keeps them late for another nine. */
+static bool gains_too_little(const struct progress *p, uint64_t build_ms, uint64_t block_ms)
+{
+    const uint64_t age_ms = p->age_s * 1000, gain_ms = saturating_sub(block_ms, build_ms);
+    return age_ms > LIMIT_LASTING_FAULT_MS && build_ms > gain_ms && age_ms * build_ms > LIMIT_ROUND_MAX_MS * gain_ms;
+}
+
 bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
 {
     const uint64_t build_ms = p->last_build_ns / MS_NS;
@@ -113,7 +121,8 @@ bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
      * single block cannot show that, because it may be the first one after catching up. */
     const bool keeps_lag = build_ms >= block_ms - block_ms / 8 && p->head.number > p->pace_number &&
                            progress_pace_ms(p) >= block_ms - block_ms / 32;
-    return p->age_s != 0 && (p->slow_blocks > 0 || has_lost_time || keeps_lag);
+    return p->age_s != 0 &&
+           (p->slow_blocks > 0 || has_lost_time || keeps_lag || gains_too_little(p, build_ms, block_ms));
 }
 
 uint64_t progress_pace_ms(const struct progress *p)

@@ -59,7 +59,7 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
 /* Notes that a follower receives this leader's blocks. Only then is a burst enough to set steady_ns: a leader with a
  * failed signer would otherwise end the round before anybody could notice. */
 void progress_note_published(struct progress *p);
-/* Returns whether this leader's head is stale, and its last blocks have not reduced the lag. */
+/* Returns whether this leader's head is stale, and its last blocks have not reduced the lag, or far too little. */
 bool progress_stays_behind(const struct progress *p, uint64_t block_ms);
 /* Returns the average time between blocks since the chain began to fall behind. */
 uint64_t progress_pace_ms(const struct progress *p);

@@ -180,6 +180,15 @@ static void one_that_only_keeps_its_lag_yields(void **state)
     assert_true(is_transferring());
 }
 
+static void so_does_one_that_would_need_over_five_minutes(void **state)
+{
+    (void)state;
+    fall_behind();
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    commit_own_blocks(9, 850);
+    assert_true(is_transferring());
+}
+
 static void one_that_commits_several_blocks_between_two_page_reads_stays(void **state)
 {
     (void)state;
@@ -245,6 +254,7 @@ int main(void)
         TR(a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter),
         TR(an_election_is_no_slow_block_of_the_new_leader),
         TR(one_that_only_keeps_its_lag_yields),
+        TR(so_does_one_that_would_need_over_five_minutes),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
         TR(a_leader_that_has_published_nothing_before_yields_at_once),
         TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
