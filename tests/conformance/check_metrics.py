@@ -191,12 +191,15 @@ def check_cpu_survives(node, port):
 def check_all(bin_dir, report):
     started = time.monotonic()
     with directory() as path:
-        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=10_000)
+        # The transfers are counted exactly, so a busy machine must not cause one.
+        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=10_000,
+                       flags=["--failover.min-deadline=2300ms"])
         ports = dict(zip(c.nodes, cl.free_ports(3)))
         try:
             for n in c.nodes:
                 n.start(bootstrap=n.index == 0,
                         extra=["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={ports[n]}"])
+            cl.wait_for(lambda: (c.nodes[0].try_status() or {}).get("node_head"), 30, "the first node's op-node")
             c.form()
             c.wait_sequencer(30)
             c.wait_blocks(3, 30)
