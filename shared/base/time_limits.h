@@ -213,6 +213,8 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
  * up skips the wait for LIMIT_GOSSIP_CATCH_UP_MS. */
 #define LIMIT_GOSSIP_RETEST_MS LIMIT_L1_NOTICE_MS
 #define LIMIT_GOSSIP_CATCH_UP_MS LIMIT_NO_BLOCK_MS
+/* The blocks of a replay are a burst if they cover this much more time than twice the wait for them. */
+#define LIMIT_BURST_MS (LIMIT_NO_BLOCK_MS / 2)
 /* op-node's gossip validation drops blocks that are over 60 s old, or over 5 s ahead of its clock. The conductor
  * therefore expects gossip to deliver a block only if the block is younger than LIMIT_FRESH_MS, and rejects a block
  * whose timestamp is over LIMIT_FUTURE_MS ahead. */

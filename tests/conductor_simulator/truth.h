@@ -85,9 +85,9 @@ struct truth {
     uint64_t committed_ms, overdue_ms; /* when the last block was applied, and the last late one */
     struct {
         uint64_t from_ms, to_ms;
-    } slow_block; /* the last block that took longer than the block time, whatever delayed it */
-    uint64_t stale_ms;                 /* when a block was last committed on a stale head */
-    uint64_t cut_ms;                   /* the last time at which any link was cut */
+    } slow_block;      /* the last block that took longer than the block time, whatever delayed it */
+    uint64_t stale_ms; /* when a block was last committed on a stale head */
+    uint64_t cut_ms;   /* the last time at which any link was cut */
     struct true_deadline deadline;
     const struct host *sequencer;
     uint64_t sequencer_term, sequencer_since_ms; /* of the last block, and of the first one in that term */

@@ -54,8 +54,6 @@ def successor_of_a_failed_signer_restarts(s):
 
 
 def restart_failed_signers(s, restart):
-    """Two voters with a higher priority have failed signers, and whichever leads is restarted before its followers can
-    tell. The third voter gets its turn all the same."""
     *failed, healthy = s.c.nodes
     for n in failed:
         s.switch(n, gossip_drop_out=100)
@@ -74,16 +72,20 @@ def restart_failed_signers(s, restart):
 
 @scenario(**OPTIONS, node_flags=PREFERRED)
 def conductors_of_failed_signers_restart(s):
+    """Two voters with a higher priority have failed signers, and the conductor of whichever leads is restarted before
+    its followers can tell. The third voter gets its turn all the same."""
     restart_failed_signers(s, lambda n: (n.stop(), s.start(n)))
 
 
 @scenario(**OPTIONS, node_flags=PREFERRED)
 def conductors_of_failed_signers_crash(s):
+    """The same if that conductor is killed, so that an election chooses the next leader."""
     restart_failed_signers(s, lambda n: (n.kill_tree(), s.start(n)))
 
 
 @scenario(**OPTIONS, node_flags=PREFERRED)
 def op_nodes_of_failed_signers_restart(s):
+    """The same if an operator restarts only its op-node."""
     restart_failed_signers(s, lambda n: n.ctl("--yes", "node", "restart"))
 
 

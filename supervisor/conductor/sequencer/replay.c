@@ -7,9 +7,6 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-/* The blocks of a replay are a burst if they cover this much more time than twice the wait for them. */
-#define BURST_MS 5000
-
 void replay_watch_gossip(struct sequencer *q)
 {
     const struct facts *f = q->facts;
@@ -99,7 +96,7 @@ static enum replay_kind classify_replay(const struct sequencer *q, const struct 
      * fill an export, and those must still count as missed by gossip. */
     if (res->is_partial != 0 && res->record_count >= EXPORT_BLOCKS_MAX)
         return REPLAY_BACKLOG;
-    return chain_ms > 2 * waited_ms + BURST_MS ? REPLAY_BURST : REPLAY_CURRENT;
+    return chain_ms > 2 * waited_ms + LIMIT_BURST_MS ? REPLAY_BURST : REPLAY_CURRENT;
 }
 
 void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
