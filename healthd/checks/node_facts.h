@@ -12,10 +12,11 @@ struct node_facts {
     struct l1_heads l1_heads;
     struct block_id head; /* The unsafe head in the last status that had one. */
     bool is_head_posted;  /* `head` comes from node_facts_note_posted() instead. */
-    /* The height of that head's L1 origin, and what it was when op-node last saw an L1 reorg. */
+    /* The height of `head`'s L1 origin, and what it was when op-node last saw an L1 reorg. */
     uint64_t origin_number, origin_at_reorg;
     /* True if, since `head` last advanced, the execution client has lost blocks or either client has failed to respond.
-     * A lower head may then result from a crash, and is not counted as a rewind. */
+     * A lower head may then result from a crash, and is not counted as a rewind. That covers only the first rewind
+     * from a replayed block. */
     bool may_have_lost_blocks;
 };
 
