@@ -82,6 +82,10 @@ static void find_cause(struct stall *s, const struct stall_input *in)
     const bool is_unknown = cause->state.reason == LEADER_REASON_NONE;
     if (is_specific(found) && (is_unknown || strcmp(found->leader, cause->leader) == 0)) {
         *cause = *found;
+    } else if (is_unknown && !in->knows_leader && in->election.state.reason == LEADER_LATE) {
+        /* The late leader can transfer before the gap counts as a stall on a member that learned of its block late. */
+        *cause = in->election;
+        cause->election = ELECTION_UNKNOWN;
     } else if (is_unknown && is_ongoing && in->knows_leader) {
         *cause = in->leader;
         if (cause->state.reason != LEADER_SLOW)

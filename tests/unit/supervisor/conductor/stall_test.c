@@ -156,6 +156,19 @@ static void the_last_block_before_a_transfer_ends_a_stall(void **state)
     assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
 }
 
+/* This node has learned of the last block late, so a transfers before the gap counts as a stall here. */
+static void a_successor_is_not_blamed_for_a_late_leader(void **state)
+{
+    (void)state;
+    run_ms(1900);
+    lose_leader(ELECTION_TRANSFER, LEADER_LATE);
+    win(10);
+    run_ms(2100);
+    commit();
+    expect_end(4000, "a was late");
+    assert_string_equal(cause_name(&last.gap.cause), "leader_late");
+}
+
 static void a_repair_is_not_the_cause(void **state)
 {
     (void)state;
@@ -361,6 +374,7 @@ int main(void)
         cmocka_unit_test_setup(the_block_in_flight_does_not_end_a_quorum_loss, follow),
         cmocka_unit_test_setup(a_witness_keeps_the_account_of_a_short_one, follow),
         cmocka_unit_test_setup(the_last_block_before_a_transfer_ends_a_stall, follow),
+        cmocka_unit_test_setup(a_successor_is_not_blamed_for_a_late_leader, follow),
         cmocka_unit_test_setup(a_repair_is_not_the_cause, follow),
         cmocka_unit_test_setup(a_late_health_check_explains_a_stall_that_a_rewind_does_not_end, follow),
         cmocka_unit_test_setup(a_restarted_node_learns_from_a_member_that_saw_the_stall, start),
