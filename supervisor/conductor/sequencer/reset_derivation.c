@@ -23,7 +23,10 @@ void reset_derivation_on_time(struct sequencer *q)
     const struct facts *f = q->facts;
     const struct msg_health *h = &f->node.health;
     if (!q->plan.recovery.must_reset) {
-        q->reset_from_l1 = q->reset_from_l1_s = q->resets = 0;
+        /* op-node has no head during a reset, and consensus needs a moment to assess the head that it has afterwards.
+         * If that counted as a success, the interval would never double. */
+        if (hash_is_known(h->unsafe_head.hash) && block_id_equal(&h->unsafe_head, &f->cluster.view.assessed_head))
+            q->reset_from_l1 = q->reset_from_l1_s = q->resets = 0;
         return;
     }
     if (h->l1_head.number < q->reset_from_l1 || h->l1_timestamp < q->reset_from_l1_s || !q->plan.may_reset)

@@ -124,6 +124,24 @@ static void test_the_pause_between_resets_doubles(void **state)
     assert_int_equal(count_resets_at(l1 + 2), 1);
 }
 
+static void test_a_reset_in_progress_does_not_shorten_the_pause(void **state)
+{
+    const struct msg_health resetting = {.node_reachable = 1, .sequencer_active = NODE_NO, .el_syncing = NODE_NO};
+    (void)state;
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
+    assert_int_equal(count_resets_at(50), 1);
+    assert_int_equal(count_resets_at(52), 1);
+
+    fake_deliver(f, MSG_HEALTH, &resetting);
+    f->consensus.head_position = POSITION_ON_CHAIN;
+    f->consensus.assessed_head = (struct block_id){0};
+    fake_run_ms(f, 250);
+    assert_int_equal(count_resets_at(53), 0);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
+    assert_int_equal(count_resets_at(55), 0);
+    assert_int_equal(count_resets_at(56), 1);
+}
+
 static void test_a_fast_l1_does_not_shorten_the_longest_pause(void **state)
 {
     uint64_t l1_s = 1000;
@@ -510,6 +528,7 @@ int main(void)
         TF(test_no_reset_without_evidence),
         TF(test_discarded_blocks_cause_resets_until_op_node_rewinds),
         TF(test_the_pause_between_resets_doubles),
+        TF(test_a_reset_in_progress_does_not_shorten_the_pause),
         TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_rewind_from_orphaned_blocks),
