@@ -97,7 +97,10 @@ static enum suspicion assess_member(const struct head_input *in, const struct su
     const bool is_refuted = s->is_confirmed && s->confirmed_l1 + 1 >= in->members->l1_number;
     if (!is_refuted && (has_rewound_with_reorg(in, s, m, position) || builds_on_other_fork(in, m)))
         return SUSPICION_STRONG;
-    if (s->is_confirmed || !has_derived_past_stall(s, m))
+    /* An op-node above the consensus head has not rewound. Its blocks may come from an override, and an operator needs
+     * the advice for another branch then, even if an --l1.rpc is wrong. */
+    const bool is_ahead = m->head.number > block_index_head(in->block_index)->number;
+    if (s->is_confirmed || is_ahead || !has_derived_past_stall(s, m))
         return SUSPICION_NONE;
     const bool fits_reorg = is_rewound(position) || position == POSITION_DIVERGED ||
                             m->head.number < block_index_first(in->block_index) ||

@@ -286,6 +286,20 @@ static void the_branch_beside_a_failed_commit_is_named_with_its_cost(void **stat
     assert_true(advice.cost.bound == COST_EXACT && advice.cost.count == 1);
 }
 
+static void a_wrong_l1_endpoint_does_not_make_that_branch_a_rewind(void **state)
+{
+    (void)state;
+    for (struct member_report *m = members.of; m < members.of + 3; m++) {
+        m->head = make_block(125, 2);
+        m->facts.ancestor = make_block(HEAD_BLOCK, 2);
+    }
+    members.of[0].facts.endpoint_state = L1_ENDPOINT_OTHER_CHAIN;
+    members.of[0].facts.endpoint_id = OUR_CHAIN.l1_id;
+    (void)exhaust_l1();
+    assert_int_equal(after(60000), RECOVERY_DIVERGED);
+    assert_block(advice.head, make_block(125, 2));
+}
+
 static void with_proof_from_l1_no_operator_is_needed(void **state)
 {
     (void)state;
@@ -314,6 +328,7 @@ int main(void)
         T(a_discarded_head_is_named_only_if_no_op_node_is_on_the_chain),
         T(a_head_above_orphaned_blocks_is_named_while_it_lacks_evidence),
         T(the_branch_beside_a_failed_commit_is_named_with_its_cost),
+        T(a_wrong_l1_endpoint_does_not_make_that_branch_a_rewind),
         T(with_proof_from_l1_no_operator_is_needed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
