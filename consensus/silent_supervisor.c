@@ -72,8 +72,8 @@ static bool has_objection(const struct msg_status_report *r)
 /* Returns whether users get so little from this leader that the voter `id` should take over. The leader's status report
  * `own` is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing. They
  * only stop confirming it. */
-static bool lacks_timely_blocks(const struct core *core, uint64_t id, const struct msg_status_report *own,
-                                uint64_t silent_ms, uint64_t now_ms)
+static bool lacks_timely_blocks(const struct core *core, const struct silent_supervisor *silent, uint64_t id,
+                                const struct msg_status_report *own, uint64_t silent_ms, uint64_t now_ms)
 {
     /* No voter is fully eligible as long as this leader builds on orphaned blocks that the others have noticed. */
     if (silent_ms > LIMIT_L1_NOTICE_MS && does_any_follower_report(core, has_objection, now_ms))
@@ -93,8 +93,10 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, const stru
     /* A voter that was behind even before the silence has a fault of its own. */
     const bool has_become_stale =
         status_report_has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;
-    const bool is_unconfirmed =
-        has_become_stale || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
+    /* If the voter's supervisor has hung too, its first report confirms nothing, because it has not seen a block yet.
+     */
+    const bool is_overdue = silent_ms > LIMIT_GOSSIP_WORKS_MS && now_ms >= silent->unwatched_ms + LIMIT_RESPONSE_MS;
+    const bool is_unconfirmed = has_become_stale || report.failover.gossip == GOSSIP_MISSING || is_overdue;
     return is_unconfirmed && !does_any_follower_report(core, gets_timely_blocks, now_ms);
 }
 
@@ -109,10 +111,12 @@ void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent,
     if (!view.leader_ready || view.transferring)
         return;
     const uint64_t target_id = find_transfer_target(core, now_ms);
+    if (target_id == 0 || eligibility_of(core, target_id, now_ms) != ELIGIBILITY_FULL)
+        silent->unwatched_ms = now_ms;
     /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless
      * users do not get those blocks. */
     const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
-    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, target_id, &own, age_ms, now_ms)))
+    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, silent, target_id, &own, age_ms, now_ms)))
         return;
     /* A link can bring the target's reports and still lose what this leader sends, so every further transfer could fail
      * too. A step-down asks another voter to campaign if the target does not answer. */

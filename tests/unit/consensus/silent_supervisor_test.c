@@ -164,9 +164,9 @@ static void test_a_sequencer_that_goes_on(void **state)
     f.statuses[2].record.attempt.has_no_peers = 1;
     assert_int_equal(find_target(NOW), 0);
     f.statuses[2].record.attempt.has_no_peers = 0;
-    assert_int_equal(find_target(NOW), 3);
+    assert_int_equal(find_target(NOW + 1000), 3);
     f.statuses[2].record.failover.gossip = GOSSIP_RECEIVED;
-    assert_int_equal(find_target(NOW), 0);
+    assert_int_equal(find_target(NOW + 1000), 0);
     f.statuses[0].age_ms = 3000;
     f.statuses[2].record.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     assert_int_equal(find_target(NOW), 3);
@@ -199,6 +199,20 @@ static void test_a_sequencer_that_builds_on_orphaned_blocks(void **state)
     assert_int_equal(find_target(NOW), 3);
     f.statuses[1].age_ms = 5000;
     assert_int_equal(find_target(NOW), 0);
+}
+
+static void test_a_follower_whose_supervisor_has_just_returned(void **state)
+{
+    struct member_status *follower = &f.statuses[2];
+    (void)state;
+    f.statuses[0].record.sequencing = 1;
+    f.statuses[0].age_ms = 13000;
+    follower->record.rank_inputs.eligibility = ELIGIBILITY_FULL;
+    follower->age_ms = 12000;
+    assert_int_equal(find_target(NOW), 0);
+    follower->age_ms = 0;
+    assert_int_equal(find_target(NOW + 100), 0);
+    assert_int_equal(find_target(NOW + 1100), 3);
 }
 
 static void test_only_a_ready_voter_is_a_target(void **state)
@@ -239,6 +253,7 @@ int main(void)
         T(test_a_supervisor_that_reports),
         T(test_a_sequencer_that_goes_on),
         T(test_a_leader_whose_transfer_has_failed),
+        T(test_a_follower_whose_supervisor_has_just_returned),
         T(test_only_a_ready_voter_is_a_target),
         T(test_the_target_rotates),
         T(test_a_sequencer_that_builds_on_orphaned_blocks),
