@@ -187,6 +187,8 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 /* A worker enforces the deadline of its command itself. The supervisor waits this much longer before it concludes that
  * the worker hangs. */
 #define LIMIT_WORKER_MARGIN_MS UINT64_C(500)
+/* The time between two commits varies by this much on a healthy cluster, whatever the block time is. */
+#define LIMIT_COMMIT_JITTER_MS UINT64_C(50)
 /* After transferring leadership, a stopping conductor checks at this interval whether another node is sequencing. */
 #define LIMIT_SUCCESSOR_POLL_MS UINT64_C(5)
 /* After transferring leadership, a stopping conductor waits at most this long for another node to sequence. */

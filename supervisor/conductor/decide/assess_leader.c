@@ -138,17 +138,12 @@ static uint64_t count_doublings(const struct situation *s)
     return s->facts->deadline.timeouts;
 }
 
-/* Returns the extra time that the leader has for its first block. An op-node that has just been repaired may still be
- * deriving blocks, or owe the answer to an earlier command. If that cost it the attempt, its next one would come only
- * after a backoff. */
-static uint64_t find_start_ms(const struct situation *s)
+/* Returns the extra time that a repaired voter has for its first block. Its op-node may still be deriving blocks, or
+ * owe the answer to an earlier command. If that cost it the attempt, its next one would come only after a backoff. */
+static uint64_t find_repair_ms(const struct situation *s)
 {
-    const struct facts *f = s->facts;
     const struct term *t = &s->tenure->term;
-    const uint64_t start_ms = t->has_started ? 0 : f->timing.start_ms;
-    if (t->follows_repair && f->progress.own_commit_ns < t->began_ns)
-        return max_u64(start_ms, LIMIT_CLIENT_MS);
-    return start_ms;
+    return t->follows_repair && s->facts->progress.own_commit_ns < t->began_ns ? LIMIT_CLIENT_MS : 0;
 }
 
 static void set_deadlines(const struct situation *s, struct assessment *a)
@@ -157,8 +152,9 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const struct term *t = &s->tenure->term;
     const uint64_t base_ns = deadline_base_ms(&f->timing) * MS_NS;
     const uint64_t first_ns = a->activity == ACTIVITY_UNRESPONSIVE ? base_ns : facts_first_deadline_ns(f);
-    const uint64_t from_ns = a->deadline_from_ns + find_start_ms(s) * MS_NS;
-    const uint64_t recovery_end_ns = max_u64(from_ns + LIMIT_RECOVERY_MS * MS_NS, t->grace_ns);
+    const uint64_t start_ms = t->has_started ? 0 : f->timing.start_ms;
+    const uint64_t from_ns = a->deadline_from_ns + max_u64(start_ms, find_repair_ms(s)) * MS_NS;
+    const uint64_t recovery_end_ns = max_u64(a->deadline_from_ns + (start_ms + LIMIT_RECOVERY_MS) * MS_NS, t->grace_ns);
     const uint64_t timeouts = count_doublings(s);
     uint64_t doubled_deadline_ns = from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, timeouts) * MS_NS;
 

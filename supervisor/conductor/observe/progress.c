@@ -116,10 +116,11 @@ static bool gains_too_little(const struct progress *p, uint64_t build_ms, uint64
 bool progress_stays_behind(const struct progress *p, uint64_t block_ms)
 {
     const uint64_t build_ms = p->last_build_ns / MS_NS;
-    const bool has_lost_time = build_ms > block_ms + block_ms / 8;
+    /* On a fast chain, an eighth of the block time is less than the jitter of a commit, or the error of `block_ms`. */
+    const bool has_lost_time = build_ms > block_ms + max_u64(block_ms / 8, LIMIT_COMMIT_JITTER_MS);
     /* An op-node with a slow clock builds exactly one block per block time, give or take the jitter of a commit. A
      * single block cannot show that, because it may be the first one after catching up. */
-    const bool keeps_lag = build_ms >= block_ms - block_ms / 8 && p->head.number > p->pace_number &&
+    const bool keeps_lag = build_ms >= block_ms - block_ms / 8 && p->head.number > p->pace_number + 1 &&
                            progress_pace_ms(p) >= block_ms - block_ms / 32;
     return p->age_s != 0 &&
            (p->slow_blocks > 0 || has_lost_time || keeps_lag || gains_too_little(p, build_ms, block_ms));

@@ -132,6 +132,15 @@ static void test_the_block_time(void **state)
         }
 }
 
+static void test_jitter_on_a_fast_chain_is_no_lost_time(void **state)
+{
+    struct progress p = {.age_s = 16, .last_build_ns = 240 * MS_NS};
+    (void)state;
+    assert_false(progress_stays_behind(&p, 200));
+    p.last_build_ns = 300 * MS_NS;
+    assert_true(progress_stays_behind(&p, 200));
+}
+
 static void test_the_block_time_may_change(void **state)
 {
     struct block_time t = {0};
@@ -152,6 +161,7 @@ int main(void)
         cmocka_unit_test(test_the_pace_covers_the_blocks_since_the_chain_fell_behind),
         cmocka_unit_test(test_lost_time_needs_no_wall_clock),
         cmocka_unit_test(test_the_block_time),
+        cmocka_unit_test(test_jitter_on_a_fast_chain_is_no_lost_time),
         cmocka_unit_test(test_the_block_time_may_change),
     };
     return cmocka_run_group_tests_name("progress", tests, NULL, NULL);

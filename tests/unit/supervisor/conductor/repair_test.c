@@ -123,6 +123,19 @@ static void a_repaired_voter_has_3_s_more_for_its_first_block(void **state)
     assert_in_range(ms_until_transfer(0), LATE_MS + 3000, LATE_MS + 3250);
 }
 
+static void those_3_s_are_not_added_to_the_wait_for_an_adoption(void **state)
+{
+    (void)state;
+    follow_and_get_repaired();
+    report_attempt(B, ATTEMPT_STALLED, 2);
+    stay(250, 16, NODE_NO);
+    lead_again();
+    stay(11000, 17, NODE_YES);
+    assert_false(is_transferring());
+    stay(2000, 17, NODE_YES);
+    assert_true(is_transferring());
+}
+
 static void outside_an_outage_it_has_the_usual_deadline(void **state)
 {
     (void)state;
@@ -178,6 +191,20 @@ static void one_that_only_keeps_its_lag_yields(void **state)
     report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
     commit_own_blocks(8, 1000);
     assert_true(is_transferring());
+}
+
+static void one_block_without_a_gain_does_not_show_that(void **state)
+{
+    (void)state;
+    fall_behind();
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    f->more.unsafe_timestamp += 75;
+    for (unsigned fast_blocks = 14; fast_blocks >= 3; fast_blocks /= 2) {
+        commit_own_blocks(fast_blocks, 500);
+        commit_own_blocks(1, 1000);
+        fake_run_ms(f, 250);
+        assert_false(is_transferring());
+    }
 }
 
 static void so_does_one_that_would_need_over_five_minutes(void **state)
@@ -250,10 +277,12 @@ int main(void)
         TR(and_until_its_own_op_node_does),
         TR(a_repair_lasts_while_the_head_is_stale),
         TR(a_repaired_voter_has_3_s_more_for_its_first_block),
+        TR(those_3_s_are_not_added_to_the_wait_for_an_adoption),
         TR(outside_an_outage_it_has_the_usual_deadline),
         TR(a_leader_that_catches_up_slowly_stays_beside_a_repaired_voter),
         TR(an_election_is_no_slow_block_of_the_new_leader),
         TR(one_that_only_keeps_its_lag_yields),
+        TR(one_block_without_a_gain_does_not_show_that),
         TR(so_does_one_that_would_need_over_five_minutes),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
         TR(a_leader_that_has_published_nothing_before_yields_at_once),
