@@ -15,6 +15,7 @@ oc_add_integration_test(formation formation ${checked})
 oc_add_integration_test(events events ${checked})
 oc_add_integration_test(watchdog watchdog ${checked})
 oc_add_integration_test(ctl ctl ${checked})
+set_tests_properties(integration.ctl PROPERTIES PROCESSORS 4) # it starts conductorctl with sanitizers a hundred times
 oc_add_integration_test(ctl_repair ctl_repair ${checked})
 oc_add_integration_test(invitation invitation ${checked})
 foreach(name settings_check settings_forms settings_secrets)

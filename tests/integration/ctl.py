@@ -15,7 +15,7 @@ import sys
 import tempfile
 import time
 
-from support import USUAL_DEADLINE, check_logs, cl, run_cases, show_logs
+from support import LONG_ELECTION_TIMEOUT, USUAL_DEADLINE, check_logs, cl, run_cases, show_logs
 
 NOBODY = 65534
 
@@ -291,7 +291,7 @@ def replacing(c):
     shutil.rmtree(third.raft_dir / third.name)
     start(third)
     third.wait_rpc()
-    time.sleep(1)  # longer than an election takes
+    time.sleep(3)  # longer than an election takes
     assert third.status()["role"] == "follower" and c.wait_sequencer() is lead
     cl.wait_for(lambda: "unreachable for" in run(lead, "status"), 10, "the old member's silence")
     found = json.loads(run(lead, "--json", "doctor", code=4))
@@ -327,7 +327,7 @@ def start(node, bootstrap=False):
 def started_nodes(bin_dir):
     """Three conductors that are no cluster yet. In a short directory: a socket's path has 107 characters."""
     directory = tempfile.mkdtemp(prefix="oc-ctl-")
-    c = cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=200, flags=[USUAL_DEADLINE])
+    c = cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, flags=[USUAL_DEADLINE, LONG_ELECTION_TIMEOUT])
     passed = False
     try:
         for n in c.nodes:

@@ -5,7 +5,7 @@ import os
 import signal
 import sys
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 
 def findings(node, code, *names):
@@ -75,7 +75,8 @@ def check_orders(c, asked, other):
 
 
 def whole_cluster(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, tokens=True, flags=["--healthcheck.unsafe-interval=5"]) as c:
+    flags = ["--healthcheck.unsafe-interval=5", LONG_ELECTION_TIMEOUT]
+    with running_cluster(bin_dir, block_time_ms=500, tokens=True, flags=flags) as c:
         asked, other = (n for n in c.nodes if n is not c.leader())
         wait_ready(c)
         check_settings(c, asked, other)
