@@ -87,6 +87,22 @@ static uint64_t count_slow_rounds(const struct world *w, uint64_t for_ms)
     return rounds;
 }
 
+/* Runs for that long. Returns the most blocks that a new leader's op-node lacked when it was elected. */
+static uint64_t run_and_find_backlog(struct world *w, uint64_t for_ms)
+{
+    uint64_t backlog = 0, leaders = w->leaders_seen;
+    world_wake(w);
+    for (const uint64_t end_ms = w->now_ms + for_ms; w->now_ms < end_ms; world_step_until(w, end_ms)) {
+        const struct host *leader = w->leaders_seen != leaders ? world_find_leader(w) : NULL;
+        if (leader == NULL)
+            continue;
+        const uint64_t head = w->blocks[w->chain_head].id.number;
+        backlog = later(backlog, head - earlier(head, opnode_head(&leader->opnode)->id.number));
+        leaders = w->leaders_seen;
+    }
+    return backlog;
+}
+
 /* After the first heavy block, the cluster must do as well as one with failover disabled. */
 void scenario_shared_slowdown(struct world *w)
 {
@@ -97,7 +113,7 @@ void scenario_shared_slowdown(struct world *w)
     run_first_heavy_block(w, period, delay_ms);
     uint64_t leaders = begin_measuring(w), acked = w->acked_count;
     w->playing = period == 1 ? "all blocks are heavy" : "every tenth block is heavy";
-    run_ms(w, for_ms);
+    const uint64_t backlog = run_and_find_backlog(w, for_ms);
     /* If the head keeps falling behind, each sequencer may try once in each round whether another one is faster. */
     const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
     const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * count_slow_rounds(w, for_ms) : 0;
@@ -105,7 +121,7 @@ void scenario_shared_slowdown(struct world *w)
      * not grow after a hang, so the next heavy block may miss it too. */
     expect_transfers(w, leaders, attempts + w->truth.deadline.apparent_hangs - hangs);
     /* Followers that import slowly, and by replay, are a few blocks behind when it is their turn. */
-    expect_stall(w, (falls_behind ? 5 : 1) * delay_ms + 2 * w->block_time_ms);
+    expect_stall(w, (falls_behind ? later(5, backlog + 1) : 1) * delay_ms + 2 * w->block_time_ms);
     /* A heavy block may be under way at the end. Sealing and committing come on top of the delay. */
     uint64_t possible =
         (for_ms - delay_ms - w->block_time_ms) / later(w->block_time_ms, delay_ms / period + OPNODE_SEALING_MS);
