@@ -21,6 +21,8 @@
 #define WRITES_PER_TRY 12
 /* One before the missing blocks are posted, and one after it. Each may have to wait for that of a health check. */
 #define STATUSES_PER_START 4
+/* Only its next writes can show that a slow disk has recovered. Until then, a leader must allow for it. */
+#define DISK_RECOVERY_BLOCKS 4
 
 uint64_t progress_statuses_ms(const struct world *w)
 {
@@ -65,7 +67,8 @@ static bool is_single_fault(const struct world *w, const struct host *able)
     const struct truth *t = &w->truth;
     uint64_t faults = t->faults - t->calm_faults;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (h->truth.last_ms[FLAW_SLOW_DISK] < t->settled_ms)
+        const uint64_t slow_ms = h->truth.last_ms[FLAW_SLOW_DISK];
+        if (slow_ms == 0 || slow_ms + DISK_RECOVERY_BLOCKS * w->block_time_ms < t->settled_ms)
             continue;
         if (world_is_voter(h) && world_count_voters(w) <= 2) /* every quorum waits for that disk */
             return false;
