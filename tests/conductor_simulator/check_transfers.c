@@ -18,6 +18,8 @@
 /* The backoff between two rounds doubles from the first to the second of these. */
 #define BACKOFF_FIRST_MS 5000
 #define BACKOFF_MAX_MS 300000
+/* A repaired voter may claim its attempt for this long. */
+#define CLAIM_MS 15000
 
 static bool is_recent(const struct world *w, uint64_t at_ms, uint64_t life_ms)
 {
@@ -104,6 +106,12 @@ static bool builds_orphaned_blocks(const struct host *h)
     return !block_is_good(w, w->chain_head) && !is_recent(w, h->truth.elected_ms, STALE_MS - LATE_SLACK_MS);
 }
 
+/* A repaired voter does not wait for the full verdict on the leader's gossip. Two unpublished blocks are enough. */
+static bool yields_to_repaired_voter(const struct host *from, const struct host *to)
+{
+    return from->truth.unpublished >= 2 && to != NULL && is_recent(from->world, to->truth.unable_ms, CLAIM_MS);
+}
+
 static void check_target(const struct host *from, const struct host *to)
 {
     struct world *w = from->world;
@@ -175,8 +183,8 @@ void check_transfer(struct host *from, const struct host *to)
     bool is_late = is_recent(w, late_ms, late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
     bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
     bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
-    bool is_suspected =
-        from->truth.suspected_until_ms > w->now_ms || falls_behind(from) || builds_orphaned_blocks(from);
+    bool is_suspected = from->truth.suspected_until_ms > w->now_ms || falls_behind(from) ||
+                        builds_orphaned_blocks(from) || yields_to_repaired_voter(from, to);
     if (to != NULL)
         check_target(from, to);
     if (!is_worse(from, to, has_committed) && !is_preferred && !is_suspected && (!is_late || is_held))
