@@ -17,13 +17,14 @@
  * head. The wait is needed just after startup, when no member has asked its execution client yet. */
 #define ANCESTRY_WAIT_NS UINT64_C(4000000000)
 #define ANCESTRY_RETRY_NS UINT64_C(100000000)
+#define CHANGED_TEXT "the unsafe head has changed meanwhile: check it again"
 
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
     if (rc == OC_EDEADLINE)
         core_reply(core, w->request_id, OC_EUNCONFIRMED, NULL);
     else if (rc == 0 && w->result != PROPOSAL_ACCEPTED)
-        core_reply(core, w->request_id, OC_ECONFLICT, "the unsafe head has changed meanwhile: check it again");
+        core_reply(core, w->request_id, OC_ECONFLICT, CHANGED_TEXT);
     else
         core_reply(core, w->request_id, rc, NULL);
 }
@@ -101,6 +102,15 @@ static bool must_await_log(const struct rewind *rewind, const struct leader_view
     return verdict->reason == REWIND_INVALID ? leader->chain.has_pending_move : leader->chain.count > 0;
 }
 
+/* Returns whether an unapplied entry moves the consensus head, which the operator cannot have seen. Suppose that the
+ * leader has just proposed the same rewind by itself, and then a replacement block. A forced rewind behind those two
+ * entries would discard the new block instead of the orphaned ones. */
+static bool is_head_moving(const struct pending_chain *chain)
+{
+    const struct block_id *applied = block_index_head(chain->block_index);
+    return chain->has_pending_move && applied != NULL && !pending_chain_has(chain, applied->number, applied->hash);
+}
+
 static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request_id)
 {
     const struct msg_adopt_head *req = &rewind->adopt_request;
@@ -118,6 +128,10 @@ static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request
         pending_chain_head(&leader.chain) != NULL ? *pending_chain_head(&leader.chain) : (struct block_id){0};
     if (block_id_equal(&before, &req->head))
         goto out; /* The requested block is already the consensus head. */
+    if (req->is_forced != 0 && is_head_moving(&leader.chain)) {
+        core_reply(core, request_id, OC_ECONFLICT, CHANGED_TEXT);
+        return;
+    }
     validate_request(core, rewind, &leader, &estimate, &verdict);
     rc = verdict.rc;
     if (verdict.must_wait && wait_for_ancestry(core, rewind, request_id))

@@ -404,6 +404,27 @@ static void an_advised_rewind_waits_for_unapplied_entries(void **state)
     assert_int_equal(stub.proposals, 1);
 }
 
+static void a_forced_rewind_does_not_follow_an_unapplied_one(void **state)
+{
+    static const struct membership NO_MEMBERS;
+    const struct block_id head = make_block(HEAD_BLOCK, 1);
+    const struct msg_adopt_head request = {.head = make_block(105, 1), .deadline_mono_ns = UINT64_MAX, .is_forced = 1};
+    const struct chan_msg msg = {.body = (void *)(uintptr_t)&request};
+    (void)state;
+    stub.raft.membership = &NO_MEMBERS;
+    SELF->head = request.head;
+    stub.pending = make_rewind(&head, make_block(111, 1), REWIND_L1_REORG);
+    build_view();
+    adopt_head_request(&node.core, &node.rewind, &msg);
+    assert_true(stub.reply_rc == OC_ECONFLICT && stub.proposals == 0);
+
+    entry_unref(stub.pending);
+    stub.pending = NULL;
+    build_view();
+    adopt_head_request(&node.core, &node.rewind, &msg);
+    assert_int_equal(stub.proposals, 1);
+}
+
 static void a_block_with_a_bad_hash_is_discarded_at_once(void **state)
 {
     (void)state;
@@ -540,6 +561,7 @@ int main(void)
         T(its_event_names_the_failed_commit_although_the_log_does_not),
         T(rejected_blocks_are_discarded_only_with_the_flag),
         T(an_advised_rewind_waits_for_unapplied_entries),
+        T(a_forced_rewind_does_not_follow_an_unapplied_one),
         T(a_block_with_a_bad_hash_is_discarded_at_once),
         T(the_chain_id_is_stored_when_all_members_can_read_it),
         T(a_rejected_block_is_evidence_only_with_a_later_status),
