@@ -78,7 +78,7 @@ static struct leader_state find_transfer_reason(const struct conductor *c)
     const enum leader_reason failure = cause_of_attempt(c->assessment.result);
     if (failure != LEADER_REASON_NONE)
         return (struct leader_state){.reason = failure};
-    return (struct leader_state){.reason = c->status.is_stalled != 0 ? LEADER_LATE : LEADER_OUTRANKED};
+    return (struct leader_state){.reason = assessment_has(&c->assessment, COND(LATE)) ? LEADER_LATE : LEADER_OUTRANKED};
 }
 
 /* ---- the input of incident/stall.h ---- */
@@ -183,6 +183,12 @@ struct incident_report incidents_make_report(struct conductor *c)
     const struct page_server *leader = cluster_find_member(k, gap->cause.leader);
     if (cluster_is_led_here(k))
         c->incidents.transfer = find_transfer_reason(c);
+    /* The others read the reason until they know the successor. If it stayed after that, and this supervisor hung, they
+     * would give it for a later transfer too. */
+    if (!cluster_is_led_elsewhere(k))
+        c->incidents.following_since_ms = now_ms(&c->facts);
+    else if (now_ms(&c->facts) > c->incidents.following_since_ms + (int64_t)LIMIT_RESPONSE_MS)
+        c->incidents.transfer = (struct leader_state){0};
     return (struct incident_report){
         .basis = gap->basis,
         .follows_halt = gap->follows_halt,

@@ -10,7 +10,8 @@ struct conductor;
 struct incidents {
     struct stall stall;
     char last_leader[SERVER_ID_SIZE]; /* The last leader, not counting this node before it has applied its log. */
-    struct leader_state transfer;     /* Why this node is transferring leadership, or did so when it last led. */
+    struct leader_state transfer;     /* Why this node is transferring leadership, or has just done so. */
+    int64_t following_since_ms;       /* The last time at which no other member was known to lead. */
 };
 
 /* Returns why this node knows no leader, or why it was elected. Call this before incidents_record(). */

@@ -101,6 +101,15 @@ static bool lacks_block_in_flight(const struct stall *s, const struct stall_inpu
            other->head.number + 1 == in->head.number;
 }
 
+/* Returns whether the other member knows what went wrong before the cause that this node has found. A leader's reason
+ * for a transfer can arrive after its successor's first heartbeat, and this node then sees only the successor fail. */
+static bool is_earlier_cause(const struct stall *s, const struct cause *other)
+{
+    const char *blamed = s->gap.cause.leader;
+    return blamed[0] != '\0' && strcmp(blamed, s->block_leader) != 0 && other->leader[0] != '\0' &&
+           strcmp(other->leader, s->block_leader) == 0;
+}
+
 void stall_merge(struct stall *s, const struct stall_input *in, const struct gap *other)
 {
     struct gap *gap = &s->gap;
@@ -118,6 +127,8 @@ void stall_merge(struct stall *s, const struct stall_input *in, const struct gap
         *gap = *other;
         s->is_blind = true;
     }
+    if (is_earlier_cause(s, &other->cause))
+        gap->cause = other->cause;
     if (!s->is_blind)
         return;
     if (is_specific(&other->cause) ? !is_specific(&gap->cause) : gap->cause.leader[0] == '\0')
@@ -156,6 +167,7 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
                               .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
     if (!is_inherited)
         s->block_term = in->term;
+    memcpy(s->block_leader, in->leader.leader, sizeof s->block_leader);
     /* A sequencer that catches up commits several blocks between two inputs. Only the time of the last is known, and
      * the first came soon after the previous input. */
     const int64_t ended_ms = in->head.number > before.head.number + 1 ? s->updated_ms : in->head_changed_ms;
@@ -179,6 +191,7 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
     begin_gap(
         s, (struct gap){.head = s->gap.head, .since_ms = in->now_ms, .basis = STALL_BASIS_SEEN, .follows_halt = true});
     s->block_term = in->term; /* An election before or during the halt explains nothing that follows it. */
+    memcpy(s->block_leader, in->leader.leader, sizeof s->block_leader);
     return result;
 }
 

@@ -26,10 +26,11 @@ struct gap {
 
 struct stall {
     struct gap gap;
-    bool is_blind;         /* This node has missed part of the gap, so it takes the cause from the other members. */
-    bool is_announced;     /* STALL_CONTINUES was returned for this head. */
-    uint64_t block_term;   /* The term of the leader that built the last block. */
-    int64_t leaderless_ms; /* The last time at which no leader was known. */
+    bool is_blind;       /* This node has missed part of the gap, so it takes the cause from the other members. */
+    bool is_announced;   /* STALL_CONTINUES was returned for this head. */
+    uint64_t block_term; /* The term of the leader that built the last block. */
+    char block_leader[SERVER_ID_SIZE]; /* The leader under which the gap began, or empty. */
+    int64_t leaderless_ms;             /* The last time at which no leader was known. */
     /* The last stall that was returned with STALL_ENDED_BY_BLOCK. */
     int64_t reported_length_ms, reported_at_ms;
     uint64_t reported_term;

@@ -232,6 +232,21 @@ static void one_that_commits_several_blocks_between_two_page_reads_stays(void **
     }
 }
 
+static void a_leader_that_only_passes_leadership_on_was_not_late(void **state)
+{
+    (void)state;
+    (void)ms_until_transfer(0);
+    assert_int_equal(f->record.incident.transfer.reason, LEADER_LATE);
+    follow_b();
+    stay(1500, 16, NODE_NO);
+    assert_int_equal(f->record.incident.transfer.reason, LEADER_REASON_NONE);
+
+    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
+    fake_leadership(f, 3, true, "a");
+    fake_run_ms(f, 250);
+    assert_int_equal(f->record.incident.transfer.reason, LEADER_OUTRANKED);
+}
+
 static void a_leader_that_has_published_nothing_before_yields_at_once(void **state)
 {
     (void)state;
@@ -285,6 +300,7 @@ int main(void)
         TR(one_block_without_a_gain_does_not_show_that),
         TR(so_does_one_that_would_need_over_five_minutes),
         TR(one_that_commits_several_blocks_between_two_page_reads_stays),
+        TR(a_leader_that_only_passes_leadership_on_was_not_late),
         TR(a_leader_that_has_published_nothing_before_yields_at_once),
         TR(a_repaired_voter_ends_the_grace_at_the_safe_lag),
     };

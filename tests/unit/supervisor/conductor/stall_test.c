@@ -169,6 +169,29 @@ static void a_successor_is_not_blamed_for_a_late_leader(void **state)
     assert_string_equal(cause_name(&last.gap.cause), "leader_late");
 }
 
+/* a transfers to c before its reason has reached this node, and c fails too. */
+static void a_member_that_missed_the_first_cause_learns_it(void **state)
+{
+    struct gap other = s.gap;
+    (void)state;
+    run_ms(400);
+    in.term++;
+    in.leader = in.election = (struct cause){.leader = "c"};
+    run_ms(700);
+    in.knows_leader = false;
+    in.election = (struct cause){"c", ELECTION_TRANSFER, {.reason = LEADER_REJECTED}};
+    update();
+    win(10);
+    run_ms(2000);
+
+    other.cause = (struct cause){"a", ELECTION_TRANSFER, {LEADER_NOT_READY, READY_NODE_DOWN}};
+    stall_merge(&s, &in, &other);
+    other.cause = (struct cause){"c", ELECTION_SILENCE, {0}};
+    stall_merge(&s, &in, &other);
+    commit();
+    expect_end(3100, "a transferred leadership: op-node is down");
+}
+
 static void a_repair_is_not_the_cause(void **state)
 {
     (void)state;
@@ -375,6 +398,7 @@ int main(void)
         cmocka_unit_test_setup(a_witness_keeps_the_account_of_a_short_one, follow),
         cmocka_unit_test_setup(the_last_block_before_a_transfer_ends_a_stall, follow),
         cmocka_unit_test_setup(a_successor_is_not_blamed_for_a_late_leader, follow),
+        cmocka_unit_test_setup(a_member_that_missed_the_first_cause_learns_it, follow),
         cmocka_unit_test_setup(a_repair_is_not_the_cause, follow),
         cmocka_unit_test_setup(a_late_health_check_explains_a_stall_that_a_rewind_does_not_end, follow),
         cmocka_unit_test_setup(a_restarted_node_learns_from_a_member_that_saw_the_stall, start),
