@@ -106,7 +106,8 @@ static bool lacks_block_in_flight(const struct stall *s, const struct stall_inpu
 static bool is_earlier_cause(const struct stall *s, const struct cause *other)
 {
     const char *blamed = s->gap.cause.leader;
-    return blamed[0] != '\0' && strcmp(blamed, s->block_leader) != 0 && other->leader[0] != '\0' &&
+    const bool is_planned = other->election == ELECTION_TRANSFER && !explains_stall(other, true);
+    return !is_planned && blamed[0] != '\0' && strcmp(blamed, s->block_leader) != 0 && other->leader[0] != '\0' &&
            strcmp(other->leader, s->block_leader) == 0;
 }
 

@@ -184,6 +184,9 @@ static void a_member_that_missed_the_first_cause_learns_it(void **state)
     win(10);
     run_ms(2000);
 
+    other.cause = (struct cause){"a", ELECTION_TRANSFER, {.reason = LEADER_REQUESTED}};
+    stall_merge(&s, &in, &other);
+    assert_string_equal(s.gap.cause.leader, "c");
     other.cause = (struct cause){"a", ELECTION_TRANSFER, {LEADER_NOT_READY, READY_NODE_DOWN}};
     stall_merge(&s, &in, &other);
     other.cause = (struct cause){"c", ELECTION_SILENCE, {0}};
