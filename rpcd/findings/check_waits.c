@@ -38,8 +38,8 @@ static const struct remedy {
     [WAIT_SAFE_HEAD] =
         {FINDING_SAFE_LAG_LIMIT,
          "check that op-batcher is running, is funded and reaches the leader, then op-node's L1 "
-         "endpoint. The chain continues by itself when batches arrive. A failover would not help. If op-batcher works "
-         "and the op-nodes are in follow mode, restart them, because they may have missed an L1 reorg"},
+         "endpoint. The chain continues by itself when batches arrive. A failover would not help. If op-batcher works, "
+         "restart the op-nodes, because they may have missed an L1 reorg"},
     [WAIT_BETTER_VOTER] = {FINDING_LEADER_BLOCKED,
                            "read op-node's log and conductorctl events, and run conductorctl doctor NAME for the other "
                            "voters: if all their attempts fail, they probably share the fault. If op-node runs with "

@@ -179,9 +179,10 @@ static void repair_rejected_starts(struct world *w)
         }
 }
 
-/* The same at the maximum safe lag. An op-node in follow mode looks at L1 only to build a block, and it builds none
- * there. No conductor without --l1.rpc can tell that from a failed batcher. The operator sees that L1 drops the
- * batches, and restarts the op-nodes. */
+/* The same at the maximum safe lag. An op-node builds no block there, so it does not check its head's origin. Nor does
+ * its derivation, if it is in follow mode or has passed the reorg before it got these blocks. No conductor without
+ * --l1.rpc can tell that from a failed batcher. The operator sees that L1 drops the batches, and restarts the op-nodes.
+ */
 static void restart_at_safe_lag(struct world *w)
 {
     unsigned endpoints = 0;
@@ -189,7 +190,7 @@ static void restart_at_safe_lag(struct world *w)
         block_is_good(w, w->chain_head) || !has_majority_on(w, w->chain_head))
         return;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
-        if (can_sequence(h) && !(h->opnode.follows_source && opnode_is_at_safe_lag(&h->opnode)))
+        if (can_sequence(h) && !opnode_is_at_safe_lag(&h->opnode))
             return;
         endpoints += world_is_voter(h) && h->endpoint.source != NULL && h->endpoint.network == NETWORK_RIGHT;
     }
