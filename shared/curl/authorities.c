@@ -187,20 +187,8 @@ const char *authorities_load(void)
     return trusted.problem[0] != '\0' ? trusted.problem : NULL;
 }
 
-void authorities_load_for(const char *const *urls, size_t count)
-{
-    bool has_tls = false;
-    for (size_t i = 0; i < count; i++)
-        if (urls[i] != NULL && url_find_server(urls[i]).is_tls)
-            has_tls = true;
-    const char *problem = has_tls ? authorities_load() : NULL;
-    if (problem != NULL)
-        LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
-}
-
-/* Adds the system's CAs to the store. This is deferred until the first TLS connection, so that workers start faster.
- * The paths of all common distributions are searched, because libcurl's defaults fit only the distribution that built
- * it. */
+/* Adds the system's CAs to the store. The paths of all common distributions are searched, because libcurl's defaults
+ * fit only the distribution that built it. */
 static void add_system(void)
 {
     static const char *const files[] = {SYSTEM_AUTHORITY_FILES}, *const directories[] = {SYSTEM_AUTHORITY_DIRECTORIES};
@@ -220,12 +208,34 @@ static void add_system(void)
     ERR_clear_error();
 }
 
-static CURLcode on_tls_context(CURL *easy, void *tls_context, void *ctx)
+static void add_system_once(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, add_system);
+}
+
+void authorities_load_for(const char *const *urls, size_t count)
+{
+    bool has_tls = false;
+    for (size_t i = 0; i < count; i++)
+        if (urls[i] != NULL && url_find_server(urls[i]).is_tls)
+            has_tls = true;
+    if (!has_tls)
+        return;
+
+    const char *problem = authorities_load();
+    if (problem != NULL)
+        LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
+    /* rpcd makes its first connection when it proxies a call as the leader. Parsing the system's CAs only then would
+     * delay commits, and on a busy machine the supervisor would kill rpcd as hung. */
+    add_system_once();
+}
+
+static CURLcode on_tls_context(CURL *easy, void *tls_context, void *ctx)
+{
     (void)easy;
     (void)ctx;
-    (void)pthread_once(&once, add_system);
+    add_system_once();
     if (trusted.store == NULL)
         return CURLE_OUT_OF_MEMORY;
     SSL_CTX_set1_cert_store(tls_context, trusted.store);

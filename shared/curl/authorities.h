@@ -18,7 +18,8 @@ const char *authorities_load(void);
  * `origin` is the flag or setting that named the file, for the error message. */
 void authorities_add_file(const char *origin, const char *path);
 
-/* Calls authorities_load if at least one of the URLs uses TLS, and logs any problem. Entries of `urls` may be NULL. */
+/* If at least one of the URLs uses TLS, calls authorities_load, logs any problem, and loads the system's CAs too.
+ * Otherwise the first TLS connection loads those. Entries of `urls` may be NULL. */
 void authorities_load_for(const char *const *urls, size_t count);
 
 /* Makes a libcurl handle trust the loaded certificates, and those system CAs that SSL_CERT_FILE and SSL_CERT_DIR do not

@@ -35,5 +35,6 @@ oc_add_unit_test(outbound_pool SOURCES outbound/pool_test.c LIBS oc_outbound)
 oc_add_unit_test(outbound_http SOURCES outbound/http_test.c LIBS oc_outbound)
 oc_add_unit_test(outbound_addresses SOURCES outbound/addresses_test.c LIBS oc_outbound)
 oc_add_unit_test(name_lookups SOURCES curl/name_lookups_test.c LIBS oc_outbound)
+oc_add_unit_test(authorities SOURCES curl/authorities_test.c LIBS oc_outbound)
 
 oc_add_remaining_unit_tests(shared oc_websocket oc_jwt oc_loop PkgConfig::CJSON)
