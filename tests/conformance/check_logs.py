@@ -253,7 +253,8 @@ def check_whole(node, style):
 
 def check_cluster(bin_dir, report):
     with directory() as path:
-        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=5_000)
+        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=5_000,
+                       flags=["--failover.min-deadline=2300ms"])  # a busy machine must not move leadership
         styles = dict(zip(c.nodes, ("json", "logfmt", "terminal")))
         try:
             for n in c.nodes:

@@ -199,7 +199,6 @@ def check_all(bin_dir, report):
             for n in c.nodes:
                 n.start(bootstrap=n.index == 0,
                         extra=["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={ports[n]}"])
-            cl.wait_for(lambda: (c.nodes[0].try_status() or {}).get("node_head"), 30, "the first node's op-node")
             c.form()
             c.wait_sequencer(30)
             c.wait_blocks(3, 30)

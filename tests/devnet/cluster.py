@@ -435,6 +435,9 @@ class Cluster:
                 n.wait_consensus(30)
             step(f"adding {n.name} as a voter")
             first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
+        end = time.monotonic() + 10  # If it were resumed before its op-node answers, it would yield. Some tests have none.
+        while time.monotonic() < end and (first.try_status() or {}).get("node_head", True) is None:
+            time.sleep(0.05)
         for n in self.nodes:
             step(f"resuming {n.name}")
             wait_for(lambda: try_resume(n), 30, f"{n.name} to resume")

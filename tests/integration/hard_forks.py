@@ -63,7 +63,6 @@ def forked_chain(bin_dir, list_bytes, prepare=lambda c: None):
             n.proxy_flags = [f"--conductor.rpc=http://127.0.0.1:{proxy.server_port}"]
             n.start(bootstrap=n.index == 0, sim_extra=n.proxy_flags)
         try:
-            cl.wait_for(lambda: (c.nodes[0].try_status() or {}).get("node_head"), 30, "the first node's op-node")
             c.form()
             c.wait_sequencer(30)
             c.wait_blocks(3, 30)

@@ -34,8 +34,6 @@ def running_cluster(bin_dir, **options):
     passed = False
     try:
         c.start()
-        # The first node would rightly give up leadership if it were resumed before its op-node answers.
-        cl.wait_for(lambda: (c.nodes[0].try_status() or {}).get("node_head"), 30, "the first node's op-node")
         c.form()
         c.wait_sequencer(30)
         c.wait_blocks(2, 20)
