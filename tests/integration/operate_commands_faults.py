@@ -39,6 +39,22 @@ def halting_while_the_sequencer_hangs(c):
     c.wait_blocks(2, 20)
 
 
+def resuming_while_a_supervisor_hangs(c):
+    """That member's rpcd still answers, but waits 20 s for its supervisor. The halt must end long before that."""
+    lead, asked, third = roles(c)
+    asked.ctl("halt", "--yes")
+    freeze(third.process.pid)
+    try:
+        cl.wait_for(lambda: "member_not_reporting" in asked.ctl("doctor", "--json", code=None), 20, "its silence")
+        begin = time.monotonic()
+        text = asked.ctl("resume", "--all", code=1)
+        assert "the halt has ended" in text and "2 of 3" in text, text
+        assert time.monotonic() - begin < 15
+    finally:
+        cl.send_signal(third.process.pid, signal.SIGCONT)
+    c.wait_blocks(2, 20)
+
+
 def resuming_right_after_a_restart(c):
     """The member that is asked has missed the halt, so only a leader can tell it."""
     lead, asked, third = roles(c)
@@ -106,7 +122,8 @@ def one_hangs_then_two_are_down(c):
 
 def faults(bin_dir):
     run_steps(bin_dir, halting_while_the_leader_hangs, halting_while_the_sequencer_hangs,
-              resuming_right_after_a_restart, resuming_in_vain, one_hangs_then_two_are_down)
+              resuming_while_a_supervisor_hangs, resuming_right_after_a_restart, resuming_in_vain,
+              one_hangs_then_two_are_down)
 
 
 if __name__ == "__main__":

@@ -8,13 +8,21 @@
 /* How long resume waits for a leader. Conductors that have just started need this time for an election. */
 #define ELECTION_MS 3000
 
+/* A member that has stopped reporting may have a hung supervisor. Its rpcd would still answer the harmless call of
+ * switch_all(), but then wait 20 s for the supervisor, and a halt would last that much longer. */
+static long find_timeout_ms(const struct survey *s, unsigned node)
+{
+    const struct member_status *member = member_find(s->status, s->names[node]);
+    return member->has_report && !member->is_current ? CALL_TIMEOUT_SHORT_MS : CALL_TIMEOUT_LONG_MS;
+}
+
 /* Calls the method on the leader alone if `wants_leader` is set, and otherwise on all nodes but the leader,
  * concurrently. */
 static void ask_part(struct survey *s, const char *method, bool wants_leader)
 {
     for (unsigned i = 0; i < s->count; i++)
         if ((strcmp(s->names[i], s->status->leader_id) == 0) == wants_leader)
-            survey_prepare(s, i, method, "[]", CALL_TIMEOUT_LONG_MS);
+            survey_prepare(s, i, method, "[]", find_timeout_ms(s, i));
     survey_send(s);
 }
 
