@@ -142,6 +142,10 @@ static inline uint64_t limit_failover_delay_ms(const struct base_intervals *p)
 /* The first backoff on a slow chain whose blocks are too old for gossip. The chain has then been behind for a minute.
  */
 #define LIMIT_ROUND_TOO_OLD_MS UINT64_C(90000)
+/* While users see no blocks, each voter gets an attempt within twice the outage so far, plus this time. */
+#define LIMIT_NEXT_ATTEMPT_MS UINT64_C(60000)
+/* The part of that time that is set aside for the transfers of a round, and for the block that ends it. */
+#define LIMIT_ROUND_TRANSFERS_MS UINT64_C(5000)
 /* Once a repaired voter is ready, a leader's attempt may go on for this long. That leaves enough of 15 s to notice the
  * repair, transfer leadership and build a block. */
 #define LIMIT_REPAIRED_WAIT_MS UINT64_C(6000)

@@ -147,6 +147,10 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     else
         r->waited_ns += f->now_ns - r->updated_ns;
     r->updated_ns = f->now_ns;
+    if (survey->leader_result == ATTEMPT_SLOW)
+        r->slow_waited_ns = r->waited_ns;
+    if (f->progress.block_ns > r->block_ns && !is_too_old_for_gossip(f))
+        r->fresh_block_ns = r->attempted_ns + r->waited_ns;
     r->has_unpublished = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
     r->is_under_way = survey->results != 0;
     r->is_attempting = survey->leader != NULL && survey->leader_result == ATTEMPT_NONE;
@@ -154,18 +158,26 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     track_since(&r->repaired_ns, survey->has_repaired_voter && !facts_is_halted(f), f->now_ns);
 }
 
-/* Returns how much of the backoff must pass. Suppose that six of seven sequencers stall, and the last publishes
- * nothing. The first round's attempts then take most of a minute. A voter that was repaired just after its own must not
- * wait for 30 s on top. */
+/* Returns how much of the backoff must pass. While users see no blocks, each voter's next attempt is due within twice
+ * the outage so far plus 60 s, and long attempts in the first round use up that time. Suppose that six of seven
+ * sequencers stall, and that the last publishes nothing, or is slow and so far behind that gossip drops its blocks. A
+ * voter that was repaired just after its own attempt has waited for a minute, and must not wait for a full backoff. */
 static uint64_t find_wait_ms(const struct round *r, const struct facts *f, const struct survey *survey,
-                             uint64_t backoff_ms)
+                             enum attempt_result best, uint64_t backoff_ms)
 {
+    /* A slow leader finishes its block before it transfers. If that block never comes, the wait must not count as the
+     * whole backoff of a stall, or a new round would begin before the other voters have tried. */
+    if (best == ATTEMPT_STALLED)
+        return max_u64(backoff_ms, r->slow_waited_ns / MS_NS + LIMIT_BACKOFF_FIRST_MS);
+
     const bool follows_stalls =
         survey->leader_result == ATTEMPT_UNPUBLISHED && (survey->results & result_bit(ATTEMPT_STALLED)) != 0;
-    if (!follows_stalls || f->round.last_backoff_ms != 0)
+    const bool is_dropped = survey->leader_result == ATTEMPT_SLOW && is_too_old_for_gossip(f);
+    if (!(follows_stalls || is_dropped) || f->round.last_backoff_ms != 0)
         return backoff_ms;
 
-    const uint64_t left_ms = saturating_sub(2 * backoff_ms, r->attempted_ns / MS_NS);
+    const uint64_t seen_ms = is_dropped ? r->fresh_block_ns / MS_NS : 0;
+    const uint64_t left_ms = saturating_sub(2 * seen_ms + LIMIT_NEXT_ATTEMPT_MS, r->attempted_ns / MS_NS);
     return min_u64(backoff_ms, max_u64(left_ms, LIMIT_BACKOFF_FIRST_MS));
 }
 
@@ -200,7 +212,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
         backoff_ms = min_u64(backoff_ms, max_u64(UINT64_C(2) * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
     /* Attempts can go on without helping or failing, as during a halt. The other voters' results still expire. */
     const bool is_over = r->is_attempting ? r->attempted_ns >= LIMIT_ROUND_MAX_MS * MS_NS
-                                          : r->waited_ns >= find_wait_ms(r, f, &survey, backoff_ms) * MS_NS;
+                                          : r->waited_ns >= find_wait_ms(r, f, &survey, best, backoff_ms) * MS_NS;
     if (!is_over)
         return step;
 

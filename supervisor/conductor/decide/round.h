@@ -25,12 +25,15 @@
 struct round {
     uint64_t number;              /* The round that `waited_ns` belongs to. */
     uint64_t waited_ns;           /* How much of the backoff has passed. */
+    uint64_t slow_waited_ns;      /* The value of `waited_ns` when the leader's result was last ATTEMPT_SLOW. */
     uint64_t updated_ns;          /* When round_update() was last called. */
     uint64_t steady_ns, block_ns; /* The values of these fields of struct progress at that call. */
     bool has_unpublished;         /* An attempt in this round has published nothing. */
     bool is_under_way;            /* A voter's attempt has failed in this round. */
     bool is_attempting;           /* There is a leader, and its attempt has not failed. */
     uint64_t attempted_ns;        /* How long that has been so in this round. */
+    /* How long this round had lasted at the last block that was young enough for gossip. */
+    uint64_t fresh_block_ns;
     /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */
     uint64_t repaired_ns;
 };

@@ -17,7 +17,8 @@
  *    worth of blocks.
  *
  * Neither can raise the deadline above --failover.max-deadline, but that flag never shortens the deadline that applies
- * without them. --failover.min-deadline is a lower bound.
+ * without them. --failover.min-deadline is a lower bound. Further attempts at a block also share a fixed time, so that
+ * every voter gets one soon.
  *
  * A successor must inherit this state, so every member sends it in its status report and merges what it receives. It
  * takes the greater slowness, and the greater count if both counts are for the same head and round. The state refers to

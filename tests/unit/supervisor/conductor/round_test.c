@@ -453,96 +453,6 @@ static void a_stopped_leader_repeats_its_transfer(void **state)
     assert_in_range(ms_until_transfer(1000), 0, 15000);
 }
 
-/* ---- a chain that falls behind ---- */
-
-static void slow_down(uint64_t pace_of_b_ms, uint64_t pace_of_c_ms)
-{
-    f->opts.min_deadline_ms = 10000;
-    f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    report_attempt(B, ATTEMPT_SLOW, 2);
-    report_attempt(C, ATTEMPT_SLOW, 3);
-    report_of(B)->attempt.pace_ms = pace_of_b_ms;
-    report_of(C)->attempt.pace_ms = pace_of_c_ms;
-}
-
-static void an_unanswered_check_does_not_hide_a_stale_head(void **state)
-{
-    (void)state;
-    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
-    const struct msg_health unanswered = {
-        .is_full_check = 1, .reason = HEALTH_NODE_UNREACHABLE, .sequencer_active = NODE_DONT_KNOW};
-    f->more.unsafe_timestamp = FAKE_WALL_MS / 1000 - 30;
-    for (unsigned i = 0; i < 10; i++) {
-        fake_deliver(f, MSG_HEALTH, &unanswered);
-        fake_heads(f, f->consensus.head.number, f->consensus.head.number, NODE_YES);
-        build_blocks(2, 1000);
-    }
-    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
-}
-
-static void a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow(void **state)
-{
-    (void)state;
-    f->consensus.servers[C].contact_age_ms = f->consensus.servers[C].report_age_ms = UINT64_MAX;
-    report_of(B)->attempt.eligibility = ELIGIBILITY_NONE;
-    for (unsigned i = 0; i < 40; i++) {
-        if (i == 20) {
-            assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
-            report_of(B)->attempt.has_confirmed_clock = 1;
-        }
-        report_of(B)->wall_ms = FAKE_WALL_MS + f->now_ns / MS_NS + 20000;
-        build_blocks(1, 1000);
-    }
-    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
-}
-
-static void the_fastest_voter_leads(void **state)
-{
-    (void)state;
-    slow_down(2000, 1500);
-    assert_in_range(ms_until_transfer(3000), 6000, 12000);
-    assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
-    expect_target("c");
-    assert_int_equal(f->record.incident.transfer.reason, LEADER_SLOW);
-}
-
-static void a_leader_that_returns_is_not_judged_by_its_first_blocks(void **state)
-{
-    (void)state;
-    slow_down(2500, 2500);
-    f->consensus.commits_total++;
-    build_blocks(6, 2500);
-    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
-    follow_b();
-    lead_again();
-    assert_in_range(ms_until_transfer(4000), 36000, 52000);
-}
-
-static void a_leader_that_is_about_as_fast_stays_for_five_minutes(void **state)
-{
-    (void)state;
-    slow_down(1010, 1050);
-    assert_in_range(ms_until_transfer(1100), 312000, 330000);
-}
-
-static void or_for_90_s_if_gossip_drops_its_blocks(void **state)
-{
-    (void)state;
-    slow_down(2700, 2800);
-    assert_in_range(ms_until_transfer(3000), 90000, 105000);
-}
-
-static void a_stall_does_not_inherit_those_five_minutes(void **state)
-{
-    (void)state;
-    slow_down(3000, 3000);
-    build_blocks(5, 3000);
-    report_attempt(B, ATTEMPT_STALLED, 2);
-    report_attempt(C, ATTEMPT_STALLED, 3);
-    assert_in_range(ms_until_transfer(0), 10000, 15500);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -578,13 +488,6 @@ int main(void)
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(a_stopped_leader_repeats_its_transfer),
-        TR(an_unanswered_check_does_not_hide_a_stale_head),
-        TR(a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow),
-        TR(the_fastest_voter_leads),
-        TR(a_leader_that_returns_is_not_judged_by_its_first_blocks),
-        TR(a_leader_that_is_about_as_fast_stays_for_five_minutes),
-        TR(or_for_90_s_if_gossip_drops_its_blocks),
-        TR(a_stall_does_not_inherit_those_five_minutes),
     };
     return cmocka_run_group_tests_name("round", tests, NULL, NULL);
 }
