@@ -24,6 +24,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
     if (page->term != p->term) {
         p->term = page->term;
         p->term_ns = now_ns;
+        p->awaits_first_block = true;
         p->age_s = p->best_timestamp_s = p->pace_number = 0;
         p->on_time_commits = p->slow_blocks = p->on_time_blocks = 0;
     }
@@ -50,7 +51,11 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         p->block_ns = p->moved_ns;
         if (p->pace_number == 0)
             restart_pace(p, page->head.number);
-        if (p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW)
+        /* The first block that is seen in a term can be the predecessor's last. Only its builder can tell. If it
+         * counted, four blocks would end the round, and with it the claim of a repaired voter. */
+        const bool may_be_inherited = p->awaits_first_block && page->commits_total == p->commits;
+        p->awaits_first_block = false;
+        if (p->on_time_blocks < LIMIT_BLOCKS_IN_A_ROW && !may_be_inherited)
             p->on_time_blocks++;
         p->on_time_commits += min_u64(new_blocks, saturating_sub(page->commits_total, p->commits));
     }

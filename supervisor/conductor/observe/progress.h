@@ -39,8 +39,9 @@ struct progress {
     uint64_t pace_number, pace_ns;
     /* The highest value in this term of the head's timestamp minus the monotonic time, in seconds, or 0. */
     uint64_t best_timestamp_s;
-    uint64_t term;    /* The Raft term that the counts of slow and on-time blocks belong to. */
-    uint64_t term_ns; /* When that term was first seen. */
+    uint64_t term;           /* The Raft term that the counts of slow and on-time blocks belong to. */
+    uint64_t term_ns;        /* When that term was first seen. */
+    bool awaits_first_block; /* No block has been seen in that term. */
 };
 
 /* Reads new commits from the consensus worker's shared page. A block counts as late if it is committed more than

@@ -72,6 +72,24 @@ static void test_a_burst_is_steady_once_it_is_published(void **state)
     assert_int_equal(p.steady_ns, 2 * S);
 }
 
+/* A leader transfers at the end of a block, so the others often learn of that block only in the next term. */
+static void test_the_block_of_a_predecessor_does_not_count_for_its_successor(void **state)
+{
+    (void)state;
+    for (uint64_t is_successor = 0; is_successor <= 1; is_successor++) {
+        struct page_consensus seen = {.head_valid = 1, .head.number = 10, .term = 2};
+        struct progress p = {.head.number = 9, .term = 1};
+        progress_on_page(&p, &seen, LATE, S);
+        for (uint64_t blocks = 1; blocks <= 5; blocks++) {
+            assert_int_equal(p.steady_ns, 0);
+            seen.head.number++;
+            seen.commits_total += is_successor;
+            progress_on_page(&p, &seen, LATE, (1 + blocks) * S);
+        }
+        assert_int_equal(p.steady_ns, 6 * S);
+    }
+}
+
 static void test_a_stale_head_must_catch_up(void **state)
 {
     struct progress p = {.on_time_blocks = LIMIT_BLOCKS_IN_A_ROW};
@@ -157,6 +175,7 @@ int main(void)
         cmocka_unit_test(test_rows_of_blocks),
         cmocka_unit_test(test_the_page_says_when_unless_that_is_in_the_future),
         cmocka_unit_test(test_a_burst_is_steady_once_it_is_published),
+        cmocka_unit_test(test_the_block_of_a_predecessor_does_not_count_for_its_successor),
         cmocka_unit_test(test_a_stale_head_must_catch_up),
         cmocka_unit_test(test_the_pace_covers_the_blocks_since_the_chain_fell_behind),
         cmocka_unit_test(test_lost_time_needs_no_wall_clock),
