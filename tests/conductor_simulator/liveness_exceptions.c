@@ -117,6 +117,16 @@ static bool is_undo_forbidden(const struct world *w)
     return false;
 }
 
+/* The endpoints can only prove that blocks have lost their origin. If derivation has replaced a block below those, the
+ * head must move again after the rewind, and only a quorum's op-nodes can show that. */
+static bool is_replaced_below_orphans(const struct world *w)
+{
+    uint32_t kept = w->chain_head;
+    while (kept != 0 && !l1_has(w, w->l1.head, w->blocks[kept].origin))
+        kept = w->blocks[kept].parent;
+    return w->l1.replaced != 0 && block_is_ancestor(w, w->l1.replaced, kept);
+}
+
 static bool lacks_evidence(const struct world *w)
 {
     const bool is_head_good = block_is_good(w, w->chain_head);
@@ -134,6 +144,8 @@ static bool lacks_evidence(const struct world *w)
     }
     if (is_head_good)
         return !is_quorum(w, op_nodes) || (is_beyond_head(w) && is_undo_forbidden(w));
+    if (!is_quorum(w, op_nodes) && is_replaced_below_orphans(w))
+        return true;
     return !operator_could_prove(w, op_nodes, endpoints,
                                  !operator_has_stayed_behind(w, w->liveness.healed->opnode.head));
 }
