@@ -80,22 +80,29 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
 
 /* Returns an intermediate voter for an indirect transfer, or NULL. Suppose that a third node could sequence, but this
  * leader does not reach it. That node lacks the newest log entries, so it cannot win an election. A voter that reaches
- * both must lead first, replicate the entries, and then pass leadership on. */
-static const struct page_server *find_intermediary(const struct known_cluster *k, bool commits_blocks)
+ * both must lead first, replicate the entries, and then pass leadership on.
+ *
+ * The intermediaries take turns, because a follower knows only whom it hears. Suppose that A and B get the reports of a
+ * healthy C, but that only the log entries of D reach C. A and B would otherwise pass leadership to each other forever.
+ * A voter that reaches a repaired one goes first, unless it has already been elected since the repair. */
+static const struct page_server *find_intermediary(const struct situation *s, bool commits_blocks)
 {
+    const struct known_cluster *k = &s->facts->cluster;
     const uint32_t unreachable = rank_unreachable_members(k);
-    const struct page_server *to_repaired = rank_find_way_to_repaired_voter(k);
+    const struct page_server *next = NULL;
 
-    /* A leader that commits blocks gains nothing from a repaired voter without peers, which untried_voters omits. */
-    if (to_repaired != NULL && (!commits_blocks || (to_repaired->report.attempt.untried_voters & unreachable) != 0))
-        return to_repaired;
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+    for (const struct page_server *voter = NULL; (voter = cluster_next_other(k, voter)) != NULL;) {
+        const struct msg_status_report *r = &voter->report;
         /* A leader whose blocks are slow or unpublished gives way only to a voter that has not tried yet. */
-        const uint64_t voters = commits_blocks ? s->report.attempt.untried_voters : s->report.failover.sequencers;
-        if (rank_is_reachable(s) && (voters & unreachable) != 0)
-            return s;
+        const uint64_t sequencers = commits_blocks ? r->attempt.untried_voters : r->failover.sequencers;
+        if (!rank_is_reachable(voter) || (sequencers & unreachable) == 0)
+            continue;
+        if ((r->attempt.repaired_voters & unreachable) != 0 && cluster_led_ns(k, voter) <= s->round->repaired_ns)
+            return voter;
+        if (next == NULL || cluster_led_ns(k, voter) < cluster_led_ns(k, next))
+            next = voter;
     }
-    return NULL;
+    return next;
 }
 
 static bool has_transfer_failed(const struct situation *s, const struct page_server *target)
@@ -264,7 +271,7 @@ static struct failover decide_indirect(const struct situation *s, const struct a
     const struct facts *f = s->facts;
     const bool commits_blocks = a->rank.eligibility > ELIGIBILITY_BACKOFF;
     const bool is_delivering = commits_blocks && a->result == ATTEMPT_NONE;
-    const struct page_server *target = find_intermediary(&f->cluster, commits_blocks);
+    const struct page_server *target = find_intermediary(s, commits_blocks);
     /* A new leader makes no indirect transfer for one election timeout, because voters with which it has not yet been
      * in contact would wrongly seem unreachable. */
     const uint64_t earliest_ns = f->cluster.since_ns + f->timing.intervals.election_ms * MS_NS;

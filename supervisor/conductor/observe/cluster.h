@@ -34,6 +34,8 @@ struct known_cluster {
     bool others_led;                /* Another node has led since the supervisor started. */
     bool had_lost_leader;           /* The current term began because the previous leader failed, not by a transfer. */
     char leader_id[SERVER_ID_SIZE]; /* The name of the last known leader, which may be this node. */
+    /* When this node last learned of the election of each other member, by position in the membership, or 0. */
+    uint64_t led_ns[CLUSTER_SERVERS_MAX];
 };
 
 /* How this node's leadership has changed. If both fields are set, the node lost leadership and then won a later
@@ -66,7 +68,12 @@ static inline uint32_t cluster_member_bit(const struct known_cluster *k, const s
     return UINT32_C(1) << (s - k->view.servers);
 }
 
-/* Returns that bit for this node, or 0 if it is not a member. */
+static inline uint64_t cluster_led_ns(const struct known_cluster *k, const struct page_server *s)
+{
+    return k->led_ns[s - k->view.servers];
+}
+
+/* Returns the cluster_member_bit() for this node, or 0 if it is not a member. */
 uint32_t cluster_own_bit(const struct known_cluster *k);
 /* Iterates over the members other than this node. Pass NULL as `s` to get the first one. Returns NULL at the end. */
 const struct page_server *cluster_next_other(const struct known_cluster *k, const struct page_server *s);

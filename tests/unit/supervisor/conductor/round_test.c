@@ -379,6 +379,24 @@ static void if_that_voter_is_repaired_it_goes_first(void **state)
     expect_target("c");
 }
 
+/* "b" hears the repaired "d", but its own messages do not reach it, so it has passed leadership back. */
+static void intermediaries_take_turns(void **state)
+{
+    (void)state;
+    struct page_server *d = fake_add_server(f, "d", READY_OK);
+    d->contact_age_ms = UINT64_MAX;
+    for (unsigned i = B; i <= C; i++) {
+        report_of(i)->attempt.eligibility = report_of(i)->rank_inputs.eligibility = ELIGIBILITY_NONE;
+        report_of(i)->failover.sequencers = report_of(i)->attempt.repaired_voters = 1U << 3;
+    }
+    stay(250, f->consensus.head.number, NODE_YES);
+    stay(250, f->consensus.head.number, NODE_YES);
+    follow_b();
+    lead_again();
+    (void)ms_until_transfer(0);
+    expect_target("c");
+}
+
 static void unless_the_transfer_to_the_intermediary_has_failed(void **state)
 {
     (void)state;
@@ -483,6 +501,7 @@ int main(void)
         TR(a_target_that_fails_does_not_hide_such_a_voter),
         TR(nor_does_a_target_that_has_had_its_attempt),
         TR(if_that_voter_is_repaired_it_goes_first),
+        TR(intermediaries_take_turns),
         TR(unless_the_transfer_to_the_intermediary_has_failed),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
