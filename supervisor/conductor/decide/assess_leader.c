@@ -138,6 +138,24 @@ static uint64_t count_doublings(const struct situation *s)
     return s->facts->deadline.timeouts;
 }
 
+/* Returns whether this leader's attempt follows one that gave users nothing, and has given them nothing so far either.
+ * The count of timeouts does not show that. Suppose that A and C stall, and that B between them publishes nothing. B's
+ * blocks reset the count, so C would have the whole allowance for slow blocks again. */
+static bool is_further_attempt(const struct situation *s)
+{
+    const struct facts *f = s->facts;
+    const bool has_delivered = f->progress.own_commit_ns >= s->tenure->term.began_ns && !f->gossip.is_last_block_missed;
+    return (s->round->has_stall || s->round->has_unpublished) && attempt_result_of(s->attempt, f) == ATTEMPT_NONE &&
+           !has_delivered;
+}
+
+static uint64_t find_length_ms(const struct situation *s, uint64_t first_ms)
+{
+    const struct deadline_settings *timing = &s->facts->timing;
+    const uint64_t doubled_ms = deadline_doubled_ms(timing, first_ms, count_doublings(s));
+    return is_further_attempt(s) ? min_u64(doubled_ms, deadline_share_ms(timing, first_ms)) : doubled_ms;
+}
+
 /* Returns the extra time that a repaired voter has for its first block. Its op-node may still be deriving blocks, or
  * owe the answer to an earlier command. If that cost it the attempt, its next one would come only after a backoff. */
 static uint64_t find_repair_ms(const struct situation *s)
@@ -155,8 +173,7 @@ static void set_deadlines(const struct situation *s, struct assessment *a)
     const uint64_t start_ms = t->has_started ? 0 : f->timing.start_ms;
     const uint64_t from_ns = a->deadline_from_ns + max_u64(start_ms, find_repair_ms(s)) * MS_NS;
     const uint64_t recovery_end_ns = max_u64(a->deadline_from_ns + (start_ms + LIMIT_RECOVERY_MS) * MS_NS, t->grace_ns);
-    const uint64_t timeouts = count_doublings(s);
-    uint64_t doubled_deadline_ns = from_ns + deadline_doubled_ms(&f->timing, first_ns / MS_NS, timeouts) * MS_NS;
+    uint64_t doubled_deadline_ns = from_ns + find_length_ms(s, first_ns / MS_NS) * MS_NS;
 
     const uint64_t repaired_turn_ns = max_u64(from_ns + base_ns, round_repaired_turn_ns(s->round));
     doubled_deadline_ns = min_u64(doubled_deadline_ns, repaired_turn_ns);

@@ -152,6 +152,7 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     if (f->progress.block_ns > r->block_ns && !is_too_old_for_gossip(f))
         r->fresh_block_ns = r->attempted_ns + r->waited_ns;
     r->has_unpublished = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
+    r->has_stall = survey->results >= result_bit(ATTEMPT_STALLED);
     r->is_under_way = survey->results != 0;
     r->is_attempting = survey->leader != NULL && survey->leader_result == ATTEMPT_NONE;
     /* A voter that is restarted during a halt must not interrupt the first block after it. */

@@ -29,6 +29,7 @@ struct round {
     uint64_t updated_ns;          /* When round_update() was last called. */
     uint64_t steady_ns, block_ns; /* The values of these fields of struct progress at that call. */
     bool has_unpublished;         /* An attempt in this round has published nothing. */
+    bool has_stall;               /* An attempt in this round has stalled, or ended even worse. */
     bool is_under_way;            /* A voter's attempt has failed in this round. */
     bool is_attempting;           /* There is a leader, and its attempt has not failed. */
     uint64_t attempted_ns;        /* How long that has been so in this round. */

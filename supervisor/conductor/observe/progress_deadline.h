@@ -45,6 +45,8 @@ struct deadline_settings {
 uint64_t deadline_base_ms(const struct deadline_settings *s);
 /* Returns the progress deadline for the first attempt at a block. */
 uint64_t deadline_first_ms(const struct deadline_state *d, const struct deadline_settings *s);
+/* Returns the longest progress deadline of any attempt in a round but the first, which had `first_ms`. */
+uint64_t deadline_share_ms(const struct deadline_settings *s, uint64_t first_ms);
 /* Returns the progress deadline for an attempt that follows `timeouts` others, the first of which had `first_ms`. */
 uint64_t deadline_doubled_ms(const struct deadline_settings *s, uint64_t first_ms, uint64_t timeouts);
 

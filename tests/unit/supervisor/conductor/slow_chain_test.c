@@ -118,6 +118,41 @@ static void the_wait_for_the_last_block_is_no_backoff(void **state)
     assert_int_equal(f->record.attempt.round.number, round);
 }
 
+/* "a" is one of five sequencers, and leads after "b" has failed. A recent block of 20 s gave "b" a deadline of 30 s. */
+static void follow_a_failed_attempt(enum attempt_result result)
+{
+    (void)fake_add_server(f, "d", READY_OK);
+    (void)fake_add_server(f, "e", READY_OK);
+    report_of(B)->failover.deadline = (struct deadline_state){.slow_ms = 20000, .slow_number = 16};
+    follow_b();
+    report_attempt(B, result, 2);
+    lead_again();
+}
+
+/* Nobody has missed a deadline for the current block. The three attempts before the last must fit into 25 s anyway. */
+static void an_attempt_after_unpublished_blocks_shares_the_time_that_is_left(void **state)
+{
+    (void)state;
+    follow_a_failed_attempt(ATTEMPT_UNPUBLISHED);
+    assert_in_range(ms_until_transfer(0), 8000, 8750);
+}
+
+static void so_does_one_after_a_stall_that_was_no_timeout(void **state)
+{
+    (void)state;
+    follow_a_failed_attempt(ATTEMPT_REJECTED);
+    assert_in_range(ms_until_transfer(0), 8000, 8750);
+}
+
+static void a_leader_that_has_committed_a_block_has_the_whole_allowance_again(void **state)
+{
+    (void)state;
+    follow_a_failed_attempt(ATTEMPT_STALLED);
+    f->consensus.commits_total++;
+    build_blocks(1, 1000);
+    assert_in_range(ms_until_transfer(0), 29000, 30500);
+}
+
 static void a_stall_does_not_inherit_those_five_minutes(void **state)
 {
     (void)state;
@@ -139,6 +174,9 @@ int main(void)
         TR(or_for_90_s_if_gossip_drops_its_blocks),
         TR(long_stalls_shorten_those_90_s),
         TR(the_wait_for_the_last_block_is_no_backoff),
+        TR(an_attempt_after_unpublished_blocks_shares_the_time_that_is_left),
+        TR(so_does_one_after_a_stall_that_was_no_timeout),
+        TR(a_leader_that_has_committed_a_block_has_the_whole_allowance_again),
         TR(a_stall_does_not_inherit_those_five_minutes),
     };
     return cmocka_run_group_tests_name("slow_chain", tests, NULL, NULL);
