@@ -99,8 +99,9 @@ const struct command command_table[] = {
          "still votes and replicates blocks. `resume` ends the pause. So does a restart, except with `--paused`, in a "
          "new cluster, or in a halt by pausing.",
      .risks =
-         "A paused node does not take over sequencing, and a paused leader does not fail over when it is unhealthy. If "
-         "all members are paused and the sequencer stops, the chain is halted until `resume`, even across restarts.",
+         "A paused node does not take over sequencing, and a paused leader does not fail over when it is unhealthy, "
+         "unless it builds no block for 12 s and another voter is not paused. If all members are paused and the "
+         "sequencer stops, the chain is halted until `resume`, even across restarts.",
      .examples = "conductorctl pause\n"
                  "conductorctl pause --all",
      .manual = "everyday.md#node-maintenance"},
