@@ -253,6 +253,11 @@ const char *call_cause(const struct call *call)
     return call->problem + (strncmp(call->problem, REFUSED, strlen(REFUSED)) == 0 ? strlen(REFUSED) : 0);
 }
 
+bool call_is_unanswered(const struct call *call)
+{
+    return call->failure == CALL_NO_CONDUCTOR || call->failure == CALL_NOT_REACHED || call->reason == REASON_TIMEOUT;
+}
+
 int call_exit_code(const struct call *call)
 {
     if (call->failure == CALL_SUCCEEDED)

@@ -39,6 +39,8 @@ struct call {
 void call_all(struct call *calls, unsigned count);
 /* Returns call->problem without its "refused: " prefix. */
 const char *call_cause(const struct call *call);
+/* Returns whether the call has failed without a decision of the conductor, which may therefore still carry it out. */
+bool call_is_unanswered(const struct call *call);
 /* Returns the enum ctl_exit that corresponds to the call's outcome. */
 int call_exit_code(const struct call *call);
 

@@ -26,6 +26,8 @@ static const struct {
     {REASON_OF_ERROR, REASON_NOT_LEADER, "not the leader"},
     {REASON_OF_ERROR, REASON_IN_PROGRESS, "in progress"},
     {REASON_OF_ERROR, REASON_TIMEOUT, "transfer timeout"},
+    {REASON_OF_ERROR, REASON_TIMEOUT, "timeout to pause"},
+    {REASON_OF_ERROR, REASON_TIMEOUT, "timeout to resume"},
     {REASON_OF_ERROR, REASON_TIMEOUT, "did not catch up in time"},
     {REASON_OF_ERROR, REASON_CANNOT_FORWARD, "runs an earlier release"},
     {REASON_OF_ERROR, REASON_CANNOT_FORWARD, "conductor_onMember does not exist"},

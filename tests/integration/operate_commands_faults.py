@@ -45,13 +45,27 @@ def resuming_while_a_supervisor_hangs(c):
     asked.ctl("halt", "--yes")
     freeze(third.process.pid)
     try:
-        cl.wait_for(lambda: "member_not_reporting" in asked.ctl("doctor", "--json", code=None), 20, "its silence")
         begin = time.monotonic()
         text = asked.ctl("resume", "--all", code=1)
         assert "the halt has ended" in text and "2 of 3" in text, text
         assert time.monotonic() - begin < 15
     finally:
         cl.send_signal(third.process.pid, signal.SIGCONT)
+    c.wait_blocks(2, 20)
+
+
+def pausing_while_a_supervisor_hangs(c):
+    """The request waits in the supervisor's socket, so a timeout does not mean that it was refused."""
+    lead, asked, third = roles(c)
+    freeze(third.process.pid)
+    try:
+        text = asked.ctl("pause", "--all", code=1)
+        assert f"{third.name} may still pause later" in text and text.count("may still") == 1, text
+        assert "may still carry this out" in third.ctl("pause", code=1)
+    finally:
+        cl.send_signal(third.process.pid, signal.SIGCONT)
+    cl.wait_for(lambda: third.ctl("call", "conductor_paused").strip() == "true", 20, "the late pause")
+    asked.ctl("resume", "--all")
     c.wait_blocks(2, 20)
 
 
@@ -122,8 +136,8 @@ def one_hangs_then_two_are_down(c):
 
 def faults(bin_dir):
     run_steps(bin_dir, halting_while_the_leader_hangs, halting_while_the_sequencer_hangs,
-              resuming_while_a_supervisor_hangs, resuming_right_after_a_restart, resuming_in_vain,
-              one_hangs_then_two_are_down)
+              resuming_while_a_supervisor_hangs, pausing_while_a_supervisor_hangs, resuming_right_after_a_restart,
+              resuming_in_vain, one_hangs_then_two_are_down)
 
 
 if __name__ == "__main__":

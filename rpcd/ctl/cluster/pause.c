@@ -8,43 +8,41 @@
 /* How long resume waits for a leader. Conductors that have just started need this time for an election. */
 #define ELECTION_MS 3000
 
-/* A member that has stopped reporting may have a hung supervisor. Its rpcd would still answer the harmless call of
- * switch_all(), but then wait 20 s for the supervisor, and a halt would last that much longer. */
-static long find_timeout_ms(const struct survey *s, unsigned node)
-{
-    const struct member_status *member = member_find(s->status, s->names[node]);
-    return member->has_report && !member->is_current ? CALL_TIMEOUT_SHORT_MS : CALL_TIMEOUT_LONG_MS;
-}
-
 /* Calls the method on the leader alone if `wants_leader` is set, and otherwise on all nodes but the leader,
  * concurrently. */
-static void ask_part(struct survey *s, const char *method, bool wants_leader)
+static void ask_part(struct survey *s, const char *method, bool wants_leader, long timeout_ms)
 {
     for (unsigned i = 0; i < s->count; i++)
         if ((strcmp(s->names[i], s->status->leader_id) == 0) == wants_leader)
-            survey_prepare(s, i, method, "[]", find_timeout_ms(s, i));
+            survey_prepare(s, i, method, "[]", timeout_ms);
     survey_send(s);
 }
 
 /* Pauses or resumes all nodes. The leader is paused last and resumed first, because an unpaused follower would take
  * over from a paused leader. */
-static int switch_all(const struct ctl_request *req, bool is_resume)
+static int switch_all(const struct ctl_request *req, bool is_resume, long timeout_ms)
 {
+    const char *command = is_resume ? "resume" : "pause";
+    bool is_asked[CLUSTER_NODES_MAX] = {0};
     struct survey s;
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;
-    /* First make a harmless call with a short timeout. A hung node fails it, and is skipped by the calls below, whose
-     * timeout is long. */
+    /* First make a harmless call with a short timeout. A hung node fails it, and is skipped by the calls below. */
     survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
-    ask_part(&s, req->method, is_resume);
-    ask_part(&s, req->method, !is_resume);
+    for (unsigned i = 0; i < s.count; i++)
+        is_asked[i] = s.calls[i].failure == CALL_SUCCEEDED;
+    ask_part(&s, req->method, is_resume, timeout_ms);
+    ask_part(&s, req->method, !is_resume, timeout_ms);
     if (req->is_json)
         survey_print_json(&s);
     for (unsigned i = 0; i < s.count && !req->is_json; i++)
         if (s.calls[i].failure == CALL_SUCCEEDED)
             printf("%s: %s\n", s.names[i], is_resume ? "resumed" : "paused");
-    code = survey_explain(&s, is_resume ? "resume" : "pause");
+    code = survey_explain(&s, command);
+    for (unsigned i = 0; i < s.count; i++)
+        if (is_asked[i] && call_is_unanswered(&s.calls[i]))
+            fprintf(stderr, "conductorctl: %s may still %s later: see conductorctl status\n", s.names[i], command);
     survey_end(&s);
     return code;
 }
@@ -59,7 +57,7 @@ static int switch_one(const struct ctl_request *req)
 
 int ctl_pause(const struct ctl_request *req)
 {
-    const int code = req->is_all ? switch_all(req, false) : switch_one(req);
+    const int code = req->is_all ? switch_all(req, false, CALL_TIMEOUT_LONG_MS) : switch_one(req);
     if (code == CTL_OK && !req->is_all)
         cluster_print_done(req);
     else if (code == CTL_OK)
@@ -185,7 +183,9 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
     }
-    const int code = req->is_all ? switch_all(req, true) : switch_one(req);
+    /* If a member's supervisor hangs, its rpcd waits 20 s for it. A halt must not last that much longer. */
+    const long timeout_ms = is_halted ? CALL_TIMEOUT_SHORT_MS : CALL_TIMEOUT_LONG_MS;
+    const int code = req->is_all ? switch_all(req, true, timeout_ms) : switch_one(req);
     if (!is_halted) {
         if (code == CTL_OK && is_cut_off && status->can_forward)
             fprintf(stderr,
