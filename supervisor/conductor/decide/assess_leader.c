@@ -138,15 +138,17 @@ static uint64_t count_doublings(const struct situation *s)
     return s->facts->deadline.timeouts;
 }
 
-/* Returns whether this leader's attempt follows one that gave users nothing, and has given them nothing so far either.
- * The count of timeouts does not show that. Suppose that A and C stall, and that B between them publishes nothing. B's
- * blocks reset the count, so C would have the whole allowance for slow blocks again. */
+/* Returns whether this leader's attempt follows one that gave users nothing. The count of timeouts does not show that.
+ * Suppose that A and C stall, and that B between them publishes nothing. B's blocks reset the count, so C would have
+ * the whole allowance for slow blocks again. The attempt includes the block during which it fails, because a transfer
+ * waits for that block until the deadline. */
 static bool is_further_attempt(const struct situation *s)
 {
     const struct facts *f = s->facts;
-    const bool has_delivered = f->progress.own_commit_ns >= s->tenure->term.began_ns && !f->gossip.is_last_block_missed;
-    return (s->round->has_stall || s->round->has_unpublished) && attempt_result_of(s->attempt, f) == ATTEMPT_NONE &&
-           !has_delivered;
+    const struct attempt *t = s->attempt;
+    const bool is_in_last_block = t->term == f->cluster.led_term && f->progress.block_ns <= t->failed_ns;
+    return (s->round->has_stall || s->round->has_unpublished) &&
+           (attempt_result_of(t, f) == ATTEMPT_NONE || is_in_last_block);
 }
 
 static uint64_t find_length_ms(const struct situation *s, uint64_t first_ms)

@@ -35,6 +35,8 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
      * while nothing is published. */
     if (attempt_result_of(t, f) != result)
         t->term = f->cluster.led_term;
+    if (attempt_result_of(t, f) == ATTEMPT_NONE)
+        t->failed_ns = f->now_ns;
     t->round = f->round.number;
     t->result = result;
     t->is_repaired = false;

@@ -17,6 +17,7 @@ struct attempt {
     uint64_t round;             /* The number of the round in which `result` was recorded. */
     enum attempt_result result; /* Read this with attempt_result_of(), because it expires with its round. */
     uint64_t term;              /* The Raft term of the last failed attempt, or 0 if an attempt has helped since. */
+    uint64_t failed_ns;         /* When the attempt in `round` first had a result. */
     uint64_t pace_ms;           /* With ATTEMPT_SLOW, the average time between this node's blocks. */
     enum eligibility health;    /* The eligibility that this node's health allowed when it last led. */
     uint64_t elected_term;      /* The term in which Raft has this node as its leader, or 0. */

@@ -129,27 +129,44 @@ static void follow_a_failed_attempt(enum attempt_result result)
     lead_again();
 }
 
+static void expect_stop_after_the_share(void)
+{
+    assert_in_range(ms_until_transfer(0), 8000, 8750);
+    stay(250, f->consensus.head.number, NODE_YES);
+    assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
+}
+
 /* Nobody has missed a deadline for the current block. The three attempts before the last must fit into 25 s anyway. */
 static void an_attempt_after_unpublished_blocks_shares_the_time_that_is_left(void **state)
 {
     (void)state;
     follow_a_failed_attempt(ATTEMPT_UNPUBLISHED);
-    assert_in_range(ms_until_transfer(0), 8000, 8750);
+    expect_stop_after_the_share();
 }
 
 static void so_does_one_after_a_stall_that_was_no_timeout(void **state)
 {
     (void)state;
     follow_a_failed_attempt(ATTEMPT_REJECTED);
-    assert_in_range(ms_until_transfer(0), 8000, 8750);
+    expect_stop_after_the_share();
 }
 
-static void a_leader_that_has_committed_a_block_has_the_whole_allowance_again(void **state)
+static void a_single_block_does_not_restore_the_allowance(void **state)
 {
     (void)state;
     follow_a_failed_attempt(ATTEMPT_STALLED);
     f->consensus.commits_total++;
     build_blocks(1, 1000);
+    expect_stop_after_the_share();
+}
+
+static void an_attempt_that_has_helped_does(void **state)
+{
+    (void)state;
+    follow_a_failed_attempt(ATTEMPT_STALLED);
+    f->consensus.commits_total++;
+    report_gossip(A, GOSSIP_RECEIVED);
+    build_blocks(6, 1000);
     assert_in_range(ms_until_transfer(0), 29000, 30500);
 }
 
@@ -176,7 +193,8 @@ int main(void)
         TR(the_wait_for_the_last_block_is_no_backoff),
         TR(an_attempt_after_unpublished_blocks_shares_the_time_that_is_left),
         TR(so_does_one_after_a_stall_that_was_no_timeout),
-        TR(a_leader_that_has_committed_a_block_has_the_whole_allowance_again),
+        TR(a_single_block_does_not_restore_the_allowance),
+        TR(an_attempt_that_has_helped_does),
         TR(a_stall_does_not_inherit_those_five_minutes),
     };
     return cmocka_run_group_tests_name("slow_chain", tests, NULL, NULL);
