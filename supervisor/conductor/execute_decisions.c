@@ -52,6 +52,7 @@ static void start_failover(struct conductor *c, const struct failover *failover)
              LOG_S("state", ready_reason_texts(c->assessment.health.readiness)->sentence));
     c->tenure.term.transfer_criteria = failover->outranked;
     if (failover->kind == TRANSFER_INDIRECT) {
+        cluster_note_turn(&c->facts.cluster, failover->target, c->facts.now_ns);
         tenure_note_step_down(&c->tenure, c->facts.now_ns);
         (void)conductor_reassess(c);
     }

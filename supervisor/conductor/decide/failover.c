@@ -84,7 +84,8 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
  *
  * The intermediaries take turns, because a follower knows only whom it hears. Suppose that A and B get the reports of a
  * healthy C, but that only the log entries of D reach C. A and B would otherwise pass leadership to each other forever.
- * A voter that reaches a repaired one goes first, unless it has already been elected since the repair. */
+ * An intermediary may also be unable to win an election. A voter that reaches a repaired one goes first, unless it has
+ * had its turn since the repair. */
 static const struct page_server *find_intermediary(const struct situation *s, bool commits_blocks)
 {
     const struct known_cluster *k = &s->facts->cluster;
@@ -97,9 +98,9 @@ static const struct page_server *find_intermediary(const struct situation *s, bo
         const uint64_t sequencers = commits_blocks ? r->attempt.untried_voters : r->failover.sequencers;
         if (!rank_is_reachable(voter) || (sequencers & unreachable) == 0)
             continue;
-        if ((r->attempt.repaired_voters & unreachable) != 0 && cluster_led_ns(k, voter) <= s->round->repaired_ns)
+        if ((r->attempt.repaired_voters & unreachable) != 0 && cluster_turn_ns(k, voter) <= s->round->repaired_ns)
             return voter;
-        if (next == NULL || cluster_led_ns(k, voter) < cluster_led_ns(k, next))
+        if (next == NULL || cluster_turn_ns(k, voter) < cluster_turn_ns(k, next))
             next = voter;
     }
     return next;

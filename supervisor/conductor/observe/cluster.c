@@ -76,7 +76,7 @@ struct leadership_change cluster_on_leadership(struct known_cluster *k, const st
     if (cluster_is_led_elsewhere(k)) {
         const struct page_server *leader = cluster_find_member(k, k->leader_id);
         if (leader != NULL && (is_new_term || k->leadership != LEADERSHIP_ELSEWHERE))
-            k->led_ns[leader - k->view.servers] = now_ns;
+            cluster_note_turn(k, leader, now_ns);
         k->leadership = LEADERSHIP_ELSEWHERE;
         k->others_led = true;
     } else if (m->leader_ready != 0 && !cluster_is_led_here(k)) {

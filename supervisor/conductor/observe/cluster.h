@@ -34,8 +34,8 @@ struct known_cluster {
     bool others_led;                /* Another node has led since the supervisor started. */
     bool had_lost_leader;           /* The current term began because the previous leader failed, not by a transfer. */
     char leader_id[SERVER_ID_SIZE]; /* The name of the last known leader, which may be this node. */
-    /* When this node last learned of the election of each other member, by position in the membership, or 0. */
-    uint64_t led_ns[CLUSTER_SERVERS_MAX];
+    /* When each other member was last elected or chosen as an intermediary, by position in the membership, or 0. */
+    uint64_t turn_ns[CLUSTER_SERVERS_MAX];
 };
 
 /* How this node's leadership has changed. If both fields are set, the node lost leadership and then won a later
@@ -68,9 +68,14 @@ static inline uint32_t cluster_member_bit(const struct known_cluster *k, const s
     return UINT32_C(1) << (s - k->view.servers);
 }
 
-static inline uint64_t cluster_led_ns(const struct known_cluster *k, const struct page_server *s)
+static inline uint64_t cluster_turn_ns(const struct known_cluster *k, const struct page_server *s)
 {
-    return k->led_ns[s - k->view.servers];
+    return k->turn_ns[s - k->view.servers];
+}
+
+static inline void cluster_note_turn(struct known_cluster *k, const struct page_server *s, uint64_t now_ns)
+{
+    k->turn_ns[s - k->view.servers] = now_ns;
 }
 
 /* Returns the cluster_member_bit() for this node, or 0 if it is not a member. */

@@ -379,19 +379,36 @@ static void if_that_voter_is_repaired_it_goes_first(void **state)
     expect_target("c");
 }
 
-/* "b" hears the repaired "d", but its own messages do not reach it, so it has passed leadership back. */
-static void intermediaries_take_turns(void **state)
+static void add_voter_behind_two_intermediaries(void)
 {
-    (void)state;
     struct page_server *d = fake_add_server(f, "d", READY_OK);
     d->contact_age_ms = UINT64_MAX;
     for (unsigned i = B; i <= C; i++) {
         report_of(i)->attempt.eligibility = report_of(i)->rank_inputs.eligibility = ELIGIBILITY_NONE;
         report_of(i)->failover.sequencers = report_of(i)->attempt.repaired_voters = 1U << 3;
     }
-    stay(250, f->consensus.head.number, NODE_YES);
-    stay(250, f->consensus.head.number, NODE_YES);
+}
+
+/* "b" hears the repaired "d", but its own messages do not reach it, so it has passed leadership back. */
+static void intermediaries_take_turns(void **state)
+{
+    (void)state;
+    add_voter_behind_two_intermediaries();
+    stay(500, f->consensus.head.number, NODE_YES);
     follow_b();
+    lead_again();
+    (void)ms_until_transfer(0);
+    expect_target("c");
+}
+
+static void even_if_the_first_is_never_elected(void **state)
+{
+    (void)state;
+    add_voter_behind_two_intermediaries();
+    (void)ms_until_transfer(0);
+    const struct fake_sent transfer = stop_for_transfer();
+    assert_string_equal(transfer.body.transfer.target_id, "b");
+    fake_transfer_result(f, transfer.request_id, 0);
     lead_again();
     (void)ms_until_transfer(0);
     expect_target("c");
@@ -502,6 +519,7 @@ int main(void)
         TR(nor_does_a_target_that_has_had_its_attempt),
         TR(if_that_voter_is_repaired_it_goes_first),
         TR(intermediaries_take_turns),
+        TR(even_if_the_first_is_never_elected),
         TR(unless_the_transfer_to_the_intermediary_has_failed),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
