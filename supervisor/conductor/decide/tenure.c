@@ -15,6 +15,11 @@ void tenure_begin_elected(struct tenure *t, uint64_t now_ns)
     if (t->led_last) {
         t->term.failed_targets = last.failed_targets;
         t->term.failed_transfers = last.failed_transfers;
+        /* A transfer can time out just before this node wins the election that its target has lost. Without the
+         * backoff, it would choose the same target again before it knows which other voters it reaches. */
+        t->term.failed_transfer_ns = last.failed_transfer_ns;
+        t->term.urgent_retry_ns = last.urgent_retry_ns;
+        t->term.planned_retry_ns = last.planned_retry_ns;
     }
     if (t->awaited_target != 0)
         tenure_note_failed_transfer(t, t->awaited_target - 1, now_ns);

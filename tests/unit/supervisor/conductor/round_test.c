@@ -436,6 +436,19 @@ static void unless_the_transfer_to_the_intermediary_has_failed(void **state)
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
 }
 
+static void a_leader_that_is_elected_again_keeps_the_backoff_of_a_failed_transfer(void **state)
+{
+    (void)state;
+    report_of(C)->paused = 1;
+    (void)ms_until_transfer(0);
+    fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
+    f->consensus.term = 3;
+    fake_publish(f);
+    fake_leadership(f, 3, true, "a");
+    fake_expect_none(f, MSG_TRANSFER);
+    assert_false(is_transferring());
+}
+
 static void a_voter_at_the_safe_lag_is_not_offered_to_the_leader(void **state)
 {
     (void)state;
@@ -521,6 +534,7 @@ int main(void)
         TR(intermediaries_take_turns),
         TR(even_if_the_first_is_never_elected),
         TR(unless_the_transfer_to_the_intermediary_has_failed),
+        TR(a_leader_that_is_elected_again_keeps_the_backoff_of_a_failed_transfer),
         TR(a_voter_at_the_safe_lag_is_not_offered_to_the_leader),
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
