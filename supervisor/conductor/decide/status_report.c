@@ -6,7 +6,9 @@
 
 static bool are_blocks_in_future(const struct facts *f)
 {
-    const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS;
+    /* Timestamps are whole seconds, and a health check finds a block some time after it was built. If the leader's
+     * clock is 5.1 s ahead, gossip drops blocks, but the head is over 5 s ahead for only a tenth of each second. */
+    const uint64_t limit_ms = facts_cluster_wall_ms(f) + LIMIT_FUTURE_MS - 1000;
     /* A leader that waits for the timestamp of its predecessor's block builds none, and is not at fault. */
     const bool is_advancing = f->now_ns < f->progress.block_ns + LIMIT_NO_BLOCK_MS * MS_NS;
     if (!is_advancing || !clock_check_is_confirmed(&f->clock))

@@ -29,7 +29,8 @@ static void a_follower_objects_to_blocks_in_the_future(void **state)
     f->more.unsafe_timestamp += 3;
     build_with_clocks(3, 0);
     assert_int_equal(f->record.attempt.objection_term, 0);
-    f->more.unsafe_timestamp += 5;
+    /* Gossip may have dropped a block that is 5 s ahead by the time that a health check finds it. */
+    f->more.unsafe_timestamp = (FAKE_WALL_MS + f->now_ns / MS_NS) / 1000 + 4;
     build_with_clocks(3, 0);
     assert_int_equal(f->record.attempt.objection_term, 2);
 }
