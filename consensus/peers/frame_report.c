@@ -129,6 +129,8 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u32(l, &r->misses);
     u64(l, &r->objection_term);
     u64(l, &r->has_confirmed_clock);
+    u32(l, &r->unheard_members);
+    u32(l, &r->lacks_quorum);
 }
 
 static void incident_fields(struct layout *l, struct incident_report *r)

@@ -82,10 +82,10 @@ static enum divergence find_tolerated(const struct facts *f, const struct assess
  * leader does not reach it. That node lacks the newest log entries, so it cannot win an election. A voter that reaches
  * both must lead first, replicate the entries, and then pass leadership on.
  *
- * The intermediaries take turns, because a follower knows only whom it hears. Suppose that A and B get the reports of a
- * healthy C, but that only the log entries of D reach C. A and B would otherwise pass leadership to each other forever.
- * An intermediary may also be unable to win an election. A voter that reaches a repaired one goes first, unless it has
- * had its turn since the repair. */
+ * The intermediaries take turns, because a link can carry status reports and still lose log entries. Suppose that A and
+ * B exchange reports with a healthy C, but that only the entries of D arrive there. A and B would otherwise pass
+ * leadership to each other forever. A voter that reaches a repaired one goes first, unless it has had its turn since
+ * the repair. */
 static const struct page_server *find_intermediary(const struct situation *s, bool commits_blocks)
 {
     const struct known_cluster *k = &s->facts->cluster;

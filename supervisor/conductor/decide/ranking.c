@@ -56,7 +56,7 @@ bool rank_awaits_attempt(const struct page_server *s)
     /* Unlike rank_is_candidate(), this includes a voter that has not answered a new leader yet. Its wait for the
      * attempt would otherwise begin again with each election. */
     return s->report.attempt.repair != VISIBLE_REPAIR_NONE && s->report.attempt.eligibility == ELIGIBILITY_FULL &&
-           is_recent_voter(s) && is_allowed(s);
+           s->report.attempt.lacks_quorum == 0 && is_recent_voter(s) && is_allowed(s);
 }
 
 uint32_t rank_unreachable_members(const struct known_cluster *k)
@@ -343,15 +343,17 @@ const struct page_server *rank_find_best(const struct rank_baseline *baseline, c
         if (!rank_is_candidate(s) || strcmp(s->id, filter->self_id) == 0 || strcmp(s->id, filter->other_id) == 0)
             continue;
         const uint32_t bit = UINT32_C(1) << (s - page->servers);
-        const struct candidate c = {
-            .server = s, .rank = rank_of(&s->report, baseline), .has_failed = (filter->failed_targets & bit) != 0};
+        const bool lacks_quorum = s->report.attempt.lacks_quorum != 0;
+        const struct candidate c = {.server = s,
+                                    .rank = rank_of(&s->report, baseline),
+                                    .has_failed = lacks_quorum || (filter->failed_targets & bit) != 0};
         /* A conductor that has just restarted looks untried until it has read the other members' reports. */
         if (attempt_report_is_sent(&s->report.attempt) &&
             (baseline->repaired_leaders & ~s->report.attempt.round.repaired_leaders & bit) != 0)
             continue;
         if (c.rank.eligibility == ELIGIBILITY_NONE || c.rank.divergence > filter->tolerated)
             continue;
-        if (filter->to_outrank != NULL && rank_outranks(&c.rank, filter->to_outrank) == 0)
+        if (filter->to_outrank != NULL && (lacks_quorum || rank_outranks(&c.rank, filter->to_outrank) == 0))
             continue;
         if (best.server == NULL || goes_first(page, &c, &best))
             best = c;

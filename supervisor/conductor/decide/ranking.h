@@ -17,7 +17,7 @@
  * rank_find_best() chooses the target. It considers the reachable voters that are neither paused, drained nor
  * ineligible, and sorts them by:
  *   1. the degree of eligibility;
- *   2. whether a transfer to the voter has just failed;
+ *   2. whether a transfer to the voter has just failed, or it reaches no quorum;
  *   3. the highest unsafe head, only while the cluster has no consensus head;
  *   4. the result of its attempt in this round;
  *   5. whether its first repair in this outage has recently earned it an attempt;
@@ -125,7 +125,8 @@ struct rank_filter {
     /* The voters to which a transfer has failed, as bits by position in the membership. They come last among equally
      * eligible voters. */
     uint32_t failed_targets;
-    const struct rank *to_outrank; /* If this is not NULL, voters that do not outrank it are skipped. */
+    /* If this is not NULL, voters that do not outrank it are skipped, and so are those that reach no quorum. */
+    const struct rank *to_outrank;
 };
 
 /* Returns the best reachable voter that might be able to build, and stores its rank in `ret_rank`. If there is none,

@@ -88,6 +88,31 @@ struct rank status_report_own_rank(const struct situation *s, const struct asses
     return rank_of(&report, &baseline);
 }
 
+/* Returns whether `s` says that this node's messages do not arrive there. */
+static bool is_unheard_by(const struct known_cluster *k, const struct page_server *s)
+{
+    return s->report_age_ms <= LIMIT_REPORT_AGE_MS && (s->report.attempt.unheard_members & cluster_own_bit(k)) != 0;
+}
+
+/* Tells the leader whether this node could win an election. Suppose that it reaches only the leader, in a cluster of
+ * five. It would never get to fail an attempt, so the leader would transfer to it again and again. */
+static void report_links(const struct known_cluster *k, struct attempt_report *r)
+{
+    unsigned voters = 1, linked = 1;
+
+    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
+        const bool is_heard = s->contact_age_ms <= LIMIT_REPORT_AGE_MS;
+        if (!is_heard)
+            r->unheard_members |= cluster_member_bit(k, s);
+        if (s->suffrage != SUFFRAGE_VOTER)
+            continue;
+        voters++;
+        if (is_heard && !is_unheard_by(k, s))
+            linked++;
+    }
+    r->lacks_quorum = linked <= voters / 2;
+}
+
 /* Lists the other voters that this node reaches and that might be able to sequence, as bits by position in the
  * membership. A leader that does not reach those voters itself can transfer leadership to them through this node. Such
  * an indirect transfer costs two elections. While op-nodes are deriving lost blocks from L1, only a fully eligible
@@ -98,8 +123,12 @@ static void list_sequencers(const struct facts *f, struct msg_status_report *r)
     const enum eligibility needed =
         k->view.recovery.state == RECOVERY_CATCHING_UP ? ELIGIBILITY_FULL : ELIGIBILITY_MAYBE;
 
+    if (r->attempt.lacks_quorum != 0)
+        return;
     for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;) {
         const uint32_t bit = cluster_member_bit(k, s);
+        if (is_unheard_by(k, s) || s->report.attempt.lacks_quorum != 0)
+            continue;
         if (!rank_is_candidate(s) || s->report.rank_inputs.eligibility < needed ||
             s->report.safe_head.number < facts_min_safe_head(f))
             continue;
@@ -140,6 +169,7 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
         .suspected_term = f->now_ns < s->attempt->suspicion.until_ns ? s->attempt->suspicion.term : 0,
         .empty_blocks = f->node.health.empty_blocks};
     fill_rank_inputs(s, a, r);
+    report_links(&f->cluster, &r->attempt);
     list_sequencers(f, r);
     r->reason = a->peers.readiness;
     r->rank_inputs.eligibility = a->peers.eligibility;
