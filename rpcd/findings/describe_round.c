@@ -9,11 +9,13 @@ static bool can_try(const struct member_status *m)
 
 void describe_round(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
-    char untried[200] = "";
+    char untried[200] = "", cut_off[200] = "";
     bool has_begun = false;
     FOR_EACH_MEMBER (m, s) {
         if (member_has_failed_attempt(m))
             has_begun = true;
+        else if (!m->is_leader && can_try(m) && m->lacks_quorum)
+            phrase_list(cut_off, sizeof cut_off, ", ", m->id);
         else if (!m->is_leader && can_try(m) && m->eligibility != ELIGIBILITY_BACKOFF)
             phrase_list(untried, sizeof untried, ", ", m->id);
     }
@@ -26,4 +28,6 @@ void describe_round(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE]
                    "; every eligible voter has had its attempt, and another round follows after a backoff");
     if (untried[0] != '\0')
         phrase_add(ret, DOCTOR_TEXT_SIZE, "; yet to try in this round: %s", untried);
+    if (cut_off[0] != '\0')
+        phrase_add(ret, DOCTOR_TEXT_SIZE, "; not tried, because they reach no quorum: %s", cut_off);
 }

@@ -47,7 +47,7 @@ struct member_status {
     bool is_current; /* The member is reachable, and its last status report is recent. */
 
     /* The following fields come from the member's last status report. */
-    bool is_sequencing, is_behind, is_suspected, has_no_peers;
+    bool is_sequencing, is_behind, is_suspected, has_no_peers, lacks_quorum;
     enum attempt_result attempt; /* ATTEMPT_RESULT_COUNT if the member runs a release without rounds of failover. */
     enum gossip_state gossip;
     enum ready_reason readiness;

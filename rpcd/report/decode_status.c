@@ -98,6 +98,7 @@ static void decode_failover(struct conductor_status *s, const cJSON *json, struc
     m->is_suspected = flag(s, json, "suspected");
     m->attempt = status_value_of(NAMES_OF_ATTEMPT, text(s, json, "attempt"), ATTEMPT_RESULT_COUNT);
     m->has_no_peers = flag(s, json, "no_peers");
+    m->lacks_quorum = flag(s, json, "lacks_quorum");
     m->empty_blocks = number(s, json, "empty_blocks");
 }
 

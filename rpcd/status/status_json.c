@@ -107,9 +107,9 @@ static void put_failover(struct text *o, const struct page_consensus *p, const s
              heads_timeouts(p, s), status_name_of(NAMES_OF_GOSSIP, heads_gossip(p, s)),
              bool_text(f->suspected_term != 0), f->empty_blocks);
     const bool has_rounds = attempt_report_is_sent(&s->report.attempt);
-    text_put(o, ",\"attempt\":\"%s\",\"no_peers\":%s}",
+    text_put(o, ",\"attempt\":\"%s\",\"no_peers\":%s,\"lacks_quorum\":%s}",
              has_rounds ? status_name_of(NAMES_OF_ATTEMPT, heads_attempt(p, s)) : "unknown",
-             bool_text(s->report.attempt.has_no_peers != 0));
+             bool_text(s->report.attempt.has_no_peers != 0), bool_text(s->report.attempt.lacks_quorum != 0));
 }
 
 static void put_status_report(struct text *o, const struct page_consensus *p, const struct page_server *s)

@@ -245,6 +245,10 @@ static void a_stall_is_described_with_its_round(void **state)
     for (unsigned i = 0; i < report.count; i++)
         if (report.findings[i].id == FINDING_NO_FAILOVER_TARGET)
             expect_part(report.findings[i].text, "only c is ready");
+    expect(IN_ROUND(
+               "'node':'c',", TRIED("b", "unhealthy", "none"),
+               VOTER("c", "", "'ready_reason':'ready','fitness':{'ability':'full'},'failover':{'lacks_quorum':true}")),
+           "leader successor ready ready", "is in progress; not tried, because they reach no quorum: c");
     expect(IN_ROUND("'node':'b','role':'leader','leader_ready':true,'waits_for':'better_voter',",
                     TRIED("b", "unhealthy", "stalled"), FAILED("c")),
            "waits successor ready ready", "every eligible voter has had its attempt, and another round follows");
