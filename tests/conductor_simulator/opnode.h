@@ -144,7 +144,8 @@ struct opnode {
     uint64_t inserted_ms; /* when a block from outside last became its head without any check */
     uint64_t lacked_ms;   /* when its execution client last moved while it lacked op-node's head */
     uint64_t start_count;
-    unsigned refused_starts; /* by this process */
+    unsigned refused_starts;   /* by this process, in one outage */
+    uint64_t acked_at_refusal; /* the world's acked_count at the last of them */
     bool is_started_off_head;
     uint64_t diverged_ms; /* when it last left a head that was not good, or not in the chain */
     struct {
@@ -165,6 +166,9 @@ void opnode_step(struct opnode *o);
 void opnode_announce_l1(struct opnode *o);
 /* admin_stopSequencer from somebody who does not read the answer. */
 void opnode_stop_by_hand(struct opnode *o);
+/* Returns how many starts this process has rejected in the current outage. */
+unsigned opnode_count_refused_starts(const struct opnode *o);
+void opnode_note_refused_start(struct opnode *o);
 /* healthd's JSON-RPC request `id`. */
 void opnode_request(struct opnode *o, uint64_t id, const char *body);
 /* How a commit ended. */

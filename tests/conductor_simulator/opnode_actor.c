@@ -11,7 +11,7 @@ static void start(struct opnode *o, const struct admin_call *call)
     } else if (!w->like->starts_unchecked) {
         opnode_ask_start(o, call->id, call->block);
     } else if (o->refuse_until_ms > w->now_ms) {
-        o->refused_starts++;
+        opnode_note_refused_start(o);
         answer_error(w, call->id, "the engine does not answer");
     } else {
         opnode_activate(o, call->id);

@@ -322,11 +322,23 @@ void opnode_step_sequencer(struct opnode *o)
 
 /* ---- admin_startSequencer ---- */
 
+unsigned opnode_count_refused_starts(const struct opnode *o)
+{
+    const bool has_outage_ended = o->host->world->acked_count >= o->acked_at_refusal + TIMELY_RUN_BLOCKS;
+    return has_outage_ended ? 0 : o->refused_starts;
+}
+
+void opnode_note_refused_start(struct opnode *o)
+{
+    o->refused_starts = opnode_count_refused_starts(o) + 1;
+    o->acked_at_refusal = o->host->world->acked_count;
+}
+
 void opnode_ask_start(struct opnode *o, uint64_t id, uint32_t block)
 {
     struct world *w = o->host->world;
     if (o->refuse_until_ms > w->now_ms) {
-        o->refused_starts++;
+        opnode_note_refused_start(o);
         answer_error(w, id, "the engine does not answer");
         return;
     }

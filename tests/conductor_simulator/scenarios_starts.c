@@ -144,6 +144,13 @@ static bool reorg_and_return(struct host *healthy)
     return healthy->opnode.head == batched;
 }
 
+/* A leader that cannot know of its fault is right to wait, because the others' blocks are valid. Rejections from before
+ * a restart or from an earlier outage tell it nothing. */
+static bool knows_its_fault(const struct host *leader)
+{
+    return leader != NULL && opnode_count_refused_starts(&leader->opnode) >= REJECTED_STARTS;
+}
+
 /* Once the head is where the healthy op-node stands, a leader that cannot sequence must make way. If it waits, and then
  * adopts its own higher head, the blocks between have no payloads, and the healthy op-node can never get them. */
 static void expect_to_make_way(struct host *healthy)
@@ -157,7 +164,7 @@ static void expect_to_make_way(struct host *healthy)
         fail_after(w, end_ms, "the only op-node that accepts a start never sequences");
     }
     if (w->blocks[w->chain_head].was_discarded && w->chain_head != head &&
-        able_ms > NOTICE_MS + progress_single_fault_ms(w))
+        able_ms > NOTICE_MS + progress_single_fault_ms(w) && knows_its_fault(world_find_leader(w)))
         world_fail(w, "the head leaves %s behind, which has been able to sequence for %" PRIu64 " ms: %s",
                    healthy->options.server_id, able_ms, w->playing);
 }
@@ -181,8 +188,7 @@ void scenario_return_among_rejected_starts(struct world *w)
             operator_adopt_head(leader, &head, true);
         run_ms(w, 100);
         faults_end_on(healthy);
-        /* A leader that cannot know of its fault is right to wait, because the others' blocks are valid. */
-        if (w->chain_head == healthy->opnode.head && leader != NULL && leader->opnode.refused_starts >= REJECTED_STARTS)
+        if (w->chain_head == healthy->opnode.head && knows_its_fault(leader))
             expect_to_make_way(healthy);
     }
     faults_end(w, false);
