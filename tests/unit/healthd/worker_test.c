@@ -8,6 +8,7 @@
 #include "shared/ipc/chan.h"
 #include "shared/shm/page.h"
 #include "shared/worker/worker.h"
+#include "tests/unit/read_page.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -226,7 +227,7 @@ static void test_first_answer_is_followed_by_a_full_check(void **state)
     assert_int_equal(b->health.peer_count, 5);
     assert_memory_equal(&b->health.unsafe_head, &head, sizeof head);
     assert_memory_equal(&b->health.el_head, &head, sizeof head);
-    assert_int_equal(page_read(b->page, &page, sizeof page), 0);
+    assert_int_equal(read_page_patiently(b->page, &page, sizeof page), 0);
     assert_true(page.checks_ok_total >= 1);
     assert_int_equal(page.last.healthy, 1);
 }
@@ -264,7 +265,7 @@ static void test_health_follows_the_node(void **state)
     fake_node_set_mode(b->node, FAKE_SYNC, FAKE_HTTP_500, NULL);
     WAIT_FOR(b, b->health.reason == HEALTH_NODE_UNREACHABLE && b->health.node_reachable == 0);
     assert_int_equal(b->health.node_gone, 0);
-    assert_int_equal(page_read(b->page, &page, sizeof page), 0);
+    assert_int_equal(read_page_patiently(b->page, &page, sizeof page), 0);
     assert_true(page.checks_failed_total[HEALTH_PEERS] >= 1);
     assert_true(page.checks_failed_total[HEALTH_UNSAFE_LAG] >= 1);
 }

@@ -7,6 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/config/worker_config.h"
 #include "shared/worker/worker.h"
+#include "tests/unit/read_page.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -284,7 +285,7 @@ static int on_supervisor(void *ctx, struct chan_msg *msg)
         struct page_consensus page;
         memcpy(&n->leadership, msg->body, sizeof n->leadership);
         /* The page says it first. */
-        assert_int_equal(page_read(n->page, &page, sizeof page), 0);
+        assert_int_equal(read_page_patiently(n->page, &page, sizeof page), 0);
         assert_true(page.term >= n->leadership.term);
         break;
     }
@@ -399,7 +400,7 @@ struct page_consensus node_page(struct cluster *c, unsigned i)
 {
     struct page_consensus page;
     assert_non_null(c->nodes[i].page);
-    assert_int_equal(page_read(c->nodes[i].page, &page, sizeof page), 0);
+    assert_int_equal(read_page_patiently(c->nodes[i].page, &page, sizeof page), 0);
     return page;
 }
 
