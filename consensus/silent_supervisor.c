@@ -13,34 +13,60 @@ static bool get_current_report(const struct core *core, uint64_t id, uint64_t no
 
 /* Returns how well a voter could sequence, or ELIGIBILITY_UNREPORTED if it is no transfer target. Readiness would not
  * do, because in a long stall every head is stale, and every voter may have had its attempt. */
-static uint32_t eligibility_of(const struct core *core, uint64_t id, uint64_t now_ms)
+static uint32_t eligibility_of(const struct msg_status_report *r)
 {
-    struct msg_status_report report;
-    if (!get_current_report(core, id, now_ms, &report) || !driver_is_followed_by(core->driver, id))
-        return ELIGIBILITY_UNREPORTED;
-    if (report.rank_inputs.eligibility == ELIGIBILITY_UNREPORTED)
-        return !report.paused && report.reason == READY_OK ? ELIGIBILITY_FULL : ELIGIBILITY_UNREPORTED;
+    if (r->rank_inputs.eligibility == ELIGIBILITY_UNREPORTED)
+        return !r->paused && r->reason == READY_OK ? ELIGIBILITY_FULL : ELIGIBILITY_UNREPORTED;
     /* A voter that cannot sequence helps only if it can pass leadership on. */
-    if (report.rank_inputs.eligibility == ELIGIBILITY_NONE && report.failover.sequencers == 0)
+    if (r->rank_inputs.eligibility == ELIGIBILITY_NONE && r->failover.sequencers == 0)
         return ELIGIBILITY_UNREPORTED;
-    return report.rank_inputs.eligibility;
+    return r->rank_inputs.eligibility;
 }
 
-/* Returns the most eligible voter whose supervisor works, or 0 if there is none. The search starts at a different
- * member every second, so that a target whose transfers fail is not chosen forever. */
-static uint64_t find_transfer_target(const struct core *core, uint64_t now_ms)
+/* Returns the other members that this leader cannot transfer to directly, as bits by position in the membership. */
+static uint32_t list_unreachable(const struct core *core, uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
+    uint32_t unreachable = 0;
+
+    for (unsigned i = 0; i < m->count; i++) {
+        const uint64_t id = m->members[i].id;
+        struct msg_status_report report;
+        if (id != core->raft_id &&
+            !(get_current_report(core, id, now_ms, &report) && driver_is_followed_by(core->driver, id)))
+            unreachable |= UINT32_C(1) << i;
+    }
+    return unreachable;
+}
+
+/* Returns whether the sender could publish blocks itself, or could pass leadership on to a possible sequencer that this
+ * leader does not reach. Suppose that this leader publishes nothing, and that only a witness reaches the one healthy
+ * voter. Without the second case, the leader would stay until its supervisor returns. */
+static bool offers_blocks(const struct msg_status_report *r, uint32_t unreachable)
+{
+    return (r->rank_inputs.eligibility == ELIGIBILITY_FULL && r->attempt.has_no_peers == 0) ||
+           (r->failover.sequencers & unreachable) != 0;
+}
+
+/* Returns the most eligible voter whose supervisor works, or 0 if there is none. With `must_offer_blocks`, it must also
+ * pass offers_blocks(). The search starts at a different member every second, so that a target whose transfers fail is
+ * not chosen forever. */
+static uint64_t find_transfer_target(const struct core *core, bool must_offer_blocks, uint64_t now_ms)
+{
+    const struct membership *m = core_membership(core);
+    const uint32_t unreachable = list_unreachable(core, now_ms);
     uint32_t best = ELIGIBILITY_UNREPORTED;
     uint64_t best_id = 0;
 
     for (unsigned i = 0; i < m->count; i++) {
-        const struct member *voter = &m->members[(now_ms / 1000 + i) % m->count];
-        if (voter->role != MEMBER_VOTER || voter->id == core->raft_id)
+        const uint64_t position = (now_ms / 1000 + i) % m->count;
+        const struct member *voter = &m->members[position];
+        struct msg_status_report report;
+        if (voter->role != MEMBER_VOTER || voter->id == core->raft_id || (unreachable & UINT32_C(1) << position) != 0 ||
+            !get_current_report(core, voter->id, now_ms, &report))
             continue;
-        const uint32_t eligibility = eligibility_of(core, voter->id, now_ms);
-        if (eligibility > best) {
-            best = eligibility;
+        if (eligibility_of(&report) > best && (!must_offer_blocks || offers_blocks(&report, unreachable))) {
+            best = eligibility_of(&report);
             best_id = voter->id;
         }
     }
@@ -69,22 +95,25 @@ static bool has_objection(const struct msg_status_report *r)
     return r->attempt.objection_term != 0 && !status_report_has_slow_clock(r);
 }
 
-/* Returns whether users get so little from this leader that the voter `id` should take over. The leader's status report
- * `own` is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing. They
- * only stop confirming it. */
-static bool lacks_timely_blocks(const struct core *core, const struct silent_supervisor *silent, uint64_t id,
-                                const struct msg_status_report *own, uint64_t silent_ms, uint64_t now_ms)
+/* Returns whether a follower's proof that the blocks are of no use justifies a transfer to the voter `id`. */
+static bool is_objected_to(const struct core *core, uint64_t id, uint64_t silent_ms, uint64_t now_ms)
 {
-    /* No voter is fully eligible as long as this leader builds on orphaned blocks that the others have noticed. */
-    if (silent_ms > LIMIT_L1_NOTICE_MS && does_any_follower_report(core, has_objection, now_ms))
-        return true;
-
     struct msg_status_report report;
-    if (!get_current_report(core, id, now_ms, &report) || report.rank_inputs.eligibility != ELIGIBILITY_FULL)
-        return false;
-    if (report.attempt.objection_term != 0)
+    if (get_current_report(core, id, now_ms, &report) && report.rank_inputs.eligibility == ELIGIBILITY_FULL &&
+        report.attempt.objection_term != 0)
         return true;
-    if (report.attempt.has_no_peers != 0) /* It would publish nothing itself. */
+    /* No voter is fully eligible as long as this leader builds on orphaned blocks that the others have noticed. */
+    return silent_ms > LIMIT_L1_NOTICE_MS && does_any_follower_report(core, has_objection, now_ms);
+}
+
+/* Returns whether users may get so little from this leader that the voter `id` should take over. The leader's status
+ * report `own` is `silent_ms` old. Followers replay nothing meanwhile, so they cannot find out that gossip is missing.
+ * They only stop confirming it. */
+static bool lacks_timely_blocks(const struct core *core, uint64_t id, const struct msg_status_report *own,
+                                uint64_t silent_ms, uint64_t now_ms)
+{
+    struct msg_status_report report;
+    if (!get_current_report(core, id, now_ms, &report))
         return false;
     /* Followers can keep confirming blocks that users get late, as when the leader loses its peers every few seconds
      * and their execution clients fill the gaps. Only its supervisor could notice that. */
@@ -93,11 +122,29 @@ static bool lacks_timely_blocks(const struct core *core, const struct silent_sup
     /* A voter that was behind even before the silence has a fault of its own. */
     const bool has_become_stale =
         status_report_has_stale_head(&report) && report.unsafe_head.number + 1 >= own->unsafe_head.number;
-    /* If the voter's supervisor has hung too, its first report confirms nothing, because it has not seen a block yet.
-     */
-    const bool is_overdue = silent_ms > LIMIT_GOSSIP_WORKS_MS && now_ms >= silent->unwatched_ms + LIMIT_RESPONSE_MS;
-    const bool is_unconfirmed = has_become_stale || report.failover.gossip == GOSSIP_MISSING || is_overdue;
+    const bool is_unconfirmed =
+        has_become_stale || report.failover.gossip == GOSSIP_MISSING || silent_ms > LIMIT_GOSSIP_WORKS_MS;
     return is_unconfirmed && !does_any_follower_report(core, gets_timely_blocks, now_ms);
+}
+
+/* Returns the voter that should take over from this leader, or 0 if the leader stays. One whose sequencer still commits
+ * blocks on time stays even without a supervisor, unless users do not get those blocks. */
+static uint64_t find_successor(const struct core *core, struct silent_supervisor *silent,
+                               const struct msg_status_report *own, uint64_t silent_ms, uint64_t now_ms)
+{
+    const uint64_t best_id = find_transfer_target(core, false, now_ms);
+    const uint64_t offering_id = find_transfer_target(core, true, now_ms);
+    const bool commits_blocks = own->sequencing && now_ms < core->head_changed_ms + own->late_ms;
+
+    if (offering_id == 0)
+        silent->no_offer_ms = now_ms;
+    if (best_id == 0 || !commits_blocks || is_objected_to(core, best_id, silent_ms, now_ms))
+        return best_id;
+    /* A new offer proves little. If the voter's supervisor has hung too, it has not had the time to confirm a block.
+     * And an intermediary keeps reporting a sequencer for a moment after that has failed. */
+    if (now_ms < silent->no_offer_ms + LIMIT_RESPONSE_MS)
+        return 0;
+    return lacks_timely_blocks(core, offering_id, own, silent_ms, now_ms) ? offering_id : 0;
 }
 
 void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent, uint64_t now_ms)
@@ -110,13 +157,8 @@ void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent,
     driver_set_campaign_delay(core->driver, now_ms, CAMPAIGN_DELAY_LONG);
     if (!view.leader_ready || view.transferring)
         return;
-    const uint64_t target_id = find_transfer_target(core, now_ms);
-    if (target_id == 0 || eligibility_of(core, target_id, now_ms) != ELIGIBILITY_FULL)
-        silent->unwatched_ms = now_ms;
-    /* A leader whose sequencer still commits blocks on time keeps its leadership, even without a supervisor, unless
-     * users do not get those blocks. */
-    const bool commits_blocks = own.sequencing && now_ms < core->head_changed_ms + own.late_ms;
-    if (target_id == 0 || (commits_blocks && !lacks_timely_blocks(core, silent, target_id, &own, age_ms, now_ms)))
+    const uint64_t target_id = find_successor(core, silent, &own, age_ms, now_ms);
+    if (target_id == 0)
         return;
     /* A link can bring the target's reports and still lose what this leader sends, so every further transfer could fail
      * too. A step-down asks another voter to campaign if the target does not answer. */

@@ -8,7 +8,7 @@ struct core;
 
 struct silent_supervisor {
     uint64_t transfer_term; /* The last term in which this module began a transfer, or 0. */
-    uint64_t unwatched_ms;  /* The last time during a silence at which no voter was fully eligible. */
+    uint64_t no_offer_ms;   /* The last time during a silence at which no voter could publish or pass leadership on. */
 };
 
 /* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node uses the longest campaign

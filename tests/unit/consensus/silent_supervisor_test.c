@@ -157,27 +157,27 @@ static void test_a_sequencer_that_goes_on(void **state)
     f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_MAYBE;
     assert_int_equal(find_target(NOW), 0);
     f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
-    assert_int_equal(find_target(NOW), 3);
+    assert_int_equal(find_target(NOW + 1000), 3);
     f.statuses[2].record.failover.gossip = GOSSIP_UNKNOWN;
-    assert_int_equal(find_target(NOW), 0);
+    assert_int_equal(find_target(NOW + 1000), 0);
     f.statuses[0].age_ms = 13000;
     f.statuses[2].record.attempt.has_no_peers = 1;
-    assert_int_equal(find_target(NOW), 0);
-    f.statuses[2].record.attempt.has_no_peers = 0;
-    assert_int_equal(find_target(NOW + 1000), 3);
-    f.statuses[2].record.failover.gossip = GOSSIP_RECEIVED;
     assert_int_equal(find_target(NOW + 1000), 0);
+    f.statuses[2].record.attempt.has_no_peers = 0;
+    assert_int_equal(find_target(NOW + 2000), 3);
+    f.statuses[2].record.failover.gossip = GOSSIP_RECEIVED;
+    assert_int_equal(find_target(NOW + 2000), 0);
     f.statuses[0].age_ms = 3000;
     f.statuses[2].record.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    assert_int_equal(find_target(NOW), 3);
+    assert_int_equal(find_target(NOW + 2000), 3);
     f.statuses[0].record.unsafe_head.number = 10;
-    assert_int_equal(find_target(NOW), 0);
+    assert_int_equal(find_target(NOW + 2000), 0);
     f.statuses[2].record.unsafe_head.number = 9;
-    assert_int_equal(find_target(NOW), 3);
+    assert_int_equal(find_target(NOW + 2000), 3);
     f.statuses[1].record.failover.gossip = GOSSIP_RECEIVED;
-    assert_int_equal(find_target(NOW), 0);
+    assert_int_equal(find_target(NOW + 2000), 0);
     f.statuses[0].age_ms = 31000;
-    assert_int_equal(find_target(NOW), 3);
+    assert_int_equal(find_target(NOW + 2000), 3);
 }
 
 /* A voter whose op-node has left the orphaned blocks, or is still on them, is not fully eligible. */
@@ -213,6 +213,33 @@ static void test_a_follower_whose_supervisor_has_just_returned(void **state)
     follower->age_ms = 0;
     assert_int_equal(find_target(NOW + 100), 0);
     assert_int_equal(find_target(NOW + 1100), 3);
+}
+
+/* The second voter has no peers, so it cannot publish. But it reaches the third, which the leader does not. */
+static void test_a_sequencer_that_only_an_intermediary_reaches(void **state)
+{
+    struct msg_status_report *intermediary = &f.statuses[1].record;
+    (void)state;
+    f.statuses[0].record.sequencing = 1;
+    f.statuses[0].age_ms = 13000;
+    f.statuses[2].is_away = true;
+    intermediary->rank_inputs.eligibility = ELIGIBILITY_FULL;
+    intermediary->attempt.has_no_peers = 1;
+    assert_int_equal(find_target(NOW), 0);
+
+    intermediary->failover.sequencers = 1U << 2;
+    assert_int_equal(find_target(NOW + 100), 0);
+    assert_int_equal(find_target(NOW + 1100), 2);
+    intermediary->rank_inputs.eligibility = ELIGIBILITY_NONE;
+    assert_int_equal(find_target(NOW + 1200), 2);
+    intermediary->failover.gossip = GOSSIP_RECEIVED;
+    assert_int_equal(find_target(NOW + 1300), 0);
+
+    /* The leader can judge a voter that it reaches, and this one is not fully eligible. */
+    intermediary->failover.gossip = GOSSIP_UNKNOWN;
+    f.statuses[2].is_away = false;
+    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_MAYBE;
+    assert_int_equal(find_target(NOW + 1400), 0);
 }
 
 static void test_only_a_ready_voter_is_a_target(void **state)
@@ -254,6 +281,7 @@ int main(void)
         T(test_a_sequencer_that_goes_on),
         T(test_a_leader_whose_transfer_has_failed),
         T(test_a_follower_whose_supervisor_has_just_returned),
+        T(test_a_sequencer_that_only_an_intermediary_reaches),
         T(test_only_a_ready_voter_is_a_target),
         T(test_the_target_rotates),
         T(test_a_sequencer_that_builds_on_orphaned_blocks),
