@@ -59,18 +59,23 @@ static void apply_repair(struct attempt *t)
 }
 
 /* An op-node that lacks blocks stays fully eligible as long as a replay could bring them. But if it imports nothing,
- * its attempt says nothing about what it can do once it has caught up. */
-static enum eligibility limit_by_lag(enum eligibility health, const struct facts *f)
+ * its attempt says nothing about what it can do once it has caught up. A single missing block keeps the sequencer from
+ * starting, although op-node still counts as current then. */
+static enum eligibility limit_by_lag(const struct attempt *t, enum eligibility health, const struct facts *f)
 {
-    return facts_is_current(f) ? health : (enum eligibility)min_u64(health, ELIGIBILITY_MAYBE);
+    const uint64_t needed = min_u64(t->start_number, f->cluster.last.head.number);
+    const bool has_caught_up = facts_is_current(f) && f->node.health.unsafe_head.number >= needed;
+    return has_caught_up ? health : (enum eligibility)min_u64(health, ELIGIBILITY_MAYBE);
 }
 
 static void update_as_leader(struct attempt *t, const struct facts *f, const struct assessment *a)
 {
     /* COND_RPCD_UNSTABLE is left out, because it expires by itself, and its expiry must not look like a repair. */
     t->health = conditions_evaluate(a->conditions & ~COND(RPCD_UNSTABLE), SCOPE_HEALTH, ELIGIBILITY_NONE).eligibility;
-    if (f->progress.own_commit_ns < f->cluster.since_ns)
-        t->health = limit_by_lag(t->health, f);
+    if (f->progress.own_commit_ns < f->cluster.since_ns) {
+        t->start_number = f->cluster.last.head.number;
+        t->health = limit_by_lag(t, t->health, f);
+    }
     /* A slow leader that returns for the backoff keeps its pace at first. Its first blocks wait for imports and cold
      * caches, and would make it yield again at once. */
     const bool has_returned = attempt_result_of(t, f) == ATTEMPT_SLOW && t->term != f->cluster.led_term;
@@ -106,7 +111,7 @@ static void recall_after_restart(struct attempt *t, const struct facts *f)
 static void update_as_follower(struct attempt *t, const struct facts *f, const struct assessment *a, bool is_outage)
 {
     /* A node that failed while it was resetting or catching up is repaired once it has finished. */
-    if (attempt_is_stall(attempt_result_of(t, f)) && limit_by_lag(a->health.eligibility, f) > t->health)
+    if (attempt_is_stall(attempt_result_of(t, f)) && limit_by_lag(t, a->health.eligibility, f) > t->health)
         t->has_pending_repair = true;
     if (!t->has_pending_repair || f->now_ns < t->repair_after_ns)
         return;

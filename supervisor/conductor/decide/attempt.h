@@ -20,6 +20,7 @@ struct attempt {
     uint64_t failed_ns;         /* When the attempt in `round` first had a result. */
     uint64_t pace_ms;           /* With ATTEMPT_SLOW, the average time between this node's blocks. */
     enum eligibility health;    /* The eligibility that this node's health allowed when it last led. */
+    uint64_t start_number;      /* The block on which its sequencer had to start when it last led. */
     uint64_t elected_term;      /* The term in which Raft has this node as its leader, or 0. */
 
     bool has_led_after_repair;  /* This process knows that it is one of round_id.repaired_leaders. */

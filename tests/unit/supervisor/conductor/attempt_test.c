@@ -157,6 +157,21 @@ static void so_is_the_import_of_the_missing_blocks(void **state)
     assert_int_equal(follow(60 * S, ELIGIBILITY_FULL), ATTEMPT_STALLED);
 }
 
+static void even_if_only_one_was_missing(void **state)
+{
+    (void)state;
+    facts.cluster.since_ns = facts.now_ns;
+    facts.cluster.last.head.number = 17;
+    facts.node.health.unsafe_head.number = 16;
+    facts.lag_blocks = 1;
+    lead(ATTEMPT_STALLED, 0);
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_STALLED);
+    /* A slow successor has built the next block meanwhile. */
+    facts.cluster.last.head.number = 18;
+    facts.node.health.unsafe_head.number = 17;
+    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
+}
+
 static void a_new_head_excuses_a_stall_but_not_a_signer(void **state)
 {
     (void)state;
@@ -204,6 +219,7 @@ int main(void)
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),
         T(the_end_of_a_reset_is_a_repair),
         T(so_is_the_import_of_the_missing_blocks),
+        T(even_if_only_one_was_missing),
         T(a_new_head_excuses_a_stall_but_not_a_signer),
         T(rejected_starts_are_known_until_a_repair),
         T(a_leader_that_returns_keeps_the_term_of_its_attempt),
