@@ -131,6 +131,7 @@ static void attempt_fields(struct layout *l, struct attempt_report *r)
     u64(l, &r->has_confirmed_clock);
     u32(l, &r->unheard_members);
     u32(l, &r->lacks_quorum);
+    u64(l, &r->membership_version);
 }
 
 static void incident_fields(struct layout *l, struct incident_report *r)

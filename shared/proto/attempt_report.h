@@ -54,6 +54,7 @@ struct attempt_report {
     uint64_t has_confirmed_clock; /* The sender's clock agrees with the median of at least three. */
     uint32_t unheard_members;     /* The members that the sender does not hear, by position in the membership. */
     uint32_t lacks_quorum;        /* The sender exchanges messages with too few voters to win an election. */
+    uint64_t membership_version;  /* The membership that the last two fields refer to. */
 };
 
 static inline bool attempt_report_is_sent(const struct attempt_report *r)

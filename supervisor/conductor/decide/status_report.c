@@ -111,6 +111,7 @@ static void report_links(const struct known_cluster *k, struct attempt_report *r
             linked++;
     }
     r->lacks_quorum = linked <= voters / 2;
+    r->membership_version = k->view.membership_version;
 }
 
 /* Lists the other voters that this node reaches and that might be able to sequence, as bits by position in the

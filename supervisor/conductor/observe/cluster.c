@@ -15,6 +15,15 @@ static bool copy_page(struct known_cluster *k)
     return page_consensus_bytes(k->view.server_count) <= len || page_read(k->page, &k->view, sizeof k->view) == 0;
 }
 
+/* A member with another membership reports its links by other positions and another quorum. Suppose that a healthy C is
+ * cut off while the fourth voter is removed, and then reaches only B. It believes that it lacks a quorum, so nobody
+ * would ask B to lead, and C would never learn of the removal. */
+static void forget_links_of_other_membership(struct attempt_report *r, uint64_t membership_version)
+{
+    if (r->membership_version != membership_version)
+        r->unheard_members = r->lacks_quorum = 0;
+}
+
 void cluster_read_page(struct known_cluster *k)
 {
     const struct chain_id chain = k->view.chain;
@@ -30,6 +39,7 @@ void cluster_read_page(struct known_cluster *k)
     for (unsigned i = 0; i < k->view.server_count; i++) {
         k->view.servers[i].id[SERVER_ID_SIZE - 1] = '\0';
         k->view.servers[i].addr[SERVER_ADDR_SIZE - 1] = '\0';
+        forget_links_of_other_membership(&k->view.servers[i].report.attempt, k->view.membership_version);
     }
     if (!k->view.head_valid)
         return;

@@ -352,8 +352,9 @@ static void a_status_report_carries_the_failover_report(void **state)
 static void a_status_report_carries_the_attempt(void **state)
 {
     const struct attempt_report none = {0},
-                                attempt = {{1, 2, 11}, 3,  4, ATTEMPT_STALLED, ELIGIBILITY_FULL, 5, 6, 7, 8, 9, 10, 12,
-                                           13,         14, 15};
+                                attempt = {
+                                    {1, 2, 11}, 3,  4, ATTEMPT_STALLED, ELIGIBILITY_FULL, 5, 6, 7, 8, 9, 10, 12, 13,
+                                    14,         15, 16};
     struct frame_out out = {.payload_len = 0};
     struct frame_report sent = {.valid = true, .report.attempt = attempt}, got;
     (void)state;

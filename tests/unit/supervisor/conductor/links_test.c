@@ -81,6 +81,21 @@ static void nor_is_it_offered_to_the_leader(void **state)
     assert_int_equal(f->record.failover.sequencers, 1U << B);
 }
 
+static void unless_it_judges_by_another_membership(void **state)
+{
+    (void)state;
+    follow_b();
+    f->consensus.membership_version = 36;
+    report_of(C)->attempt.lacks_quorum = 1;
+    report_of(C)->attempt.unheard_members = 1U << A;
+    for (uint64_t version = 35; version <= 37; version++) {
+        report_of(C)->attempt.membership_version = version;
+        wait_for_report();
+        assert_int_equal(f->record.failover.sequencers, version == 36 ? 1U << B : 1U << B | 1U << C);
+    }
+    assert_int_equal(f->record.attempt.membership_version, 36);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -89,6 +104,7 @@ int main(void)
         TR(a_voter_whose_supervisor_hangs_still_counts),
         TR(a_voter_that_reaches_no_quorum_gets_no_attempt),
         TR(nor_is_it_offered_to_the_leader),
+        TR(unless_it_judges_by_another_membership),
     };
     return cmocka_run_group_tests_name("links", tests, NULL, NULL);
 }
