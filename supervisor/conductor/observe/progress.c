@@ -25,7 +25,7 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
         p->term = page->term;
         p->term_ns = now_ns;
         p->awaits_first_block = true;
-        p->age_s = p->best_timestamp_s = p->pace_number = 0;
+        p->age_s = p->best_timestamp_s = p->pace_number = p->slow_total_ns = 0;
         p->on_time_commits = p->slow_blocks = p->on_time_blocks = 0;
     }
     if (!page->head_valid || block_id_equal(&p->head, &page->head))
@@ -46,6 +46,8 @@ void progress_on_page(struct progress *p, const struct page_consensus *page, uin
          * risen by several blocks since the page was last read. */
         if (p->slow_after_ns != p->block_ns || new_blocks > 1)
             p->slow_blocks = 0;
+        if (p->slow_after_ns == p->block_ns && p->age_s != 0)
+            p->slow_total_ns += min_u64(p->moved_ns - p->block_ns, LIMIT_RECOVERY_MS * MS_NS);
         p->interval_ns = min_u64(p->moved_ns - p->block_ns, late_ns);
         p->last_build_ns = p->on_time_commits > 0 ? p->interval_ns / new_blocks : 0;
         p->block_ns = p->moved_ns;
@@ -78,8 +80,12 @@ void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns)
      * rewind, a higher age is stored too, and catching up is measured from there. */
     if (p->age_s != 0 && age_s >= p->age_s && p->on_time_blocks > 1)
         return;
-    /* The pace covers the blocks since the first of this term, or since the chain was last timely or catching up. */
-    if (age_s < p->age_s || (age_s == 0 && p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW && p->slow_blocks == 0))
+    if (age_s == 0)
+        p->slow_total_ns = 0;
+    /* The pace covers the blocks since the first of this term, or since the chain was last timely or catching up. If
+     * slow blocks recur meanwhile, it must cover both those and the bursts between them. */
+    const bool catches_up = age_s < p->age_s && p->slow_total_ns <= LIMIT_RECOVERY_MS * MS_NS;
+    if (catches_up || (age_s == 0 && p->on_time_blocks == LIMIT_BLOCKS_IN_A_ROW && p->slow_blocks == 0))
         restart_pace(p, p->head.number);
     p->age_s = age_s;
     p->age_set_ns = now_ns;
@@ -107,7 +113,10 @@ bool progress_falls_behind(const struct progress *p, uint64_t now_ns)
 {
     /* Two slow blocks are tolerated, because one heavy block can delay two commits: its own while it is built, and the
      * next one while it is imported. */
-    return p->age_s != 0 && (p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS);
+    const bool is_slow_now = p->slow_blocks > 2 || now_ns >= p->age_set_ns + LIMIT_RECOVERY_MS * MS_NS;
+    /* Suppose that every tenth block takes eight block times. The lag shrinks, but a lag of two minutes lasts for
+     * another eight, while a healthy voter would end it in seconds. */
+    return p->age_s != 0 && (is_slow_now || p->slow_total_ns >= LIMIT_LASTING_FAULT_MS * MS_NS);
 }
 
 /* Returns whether a chain that is far behind would need over five minutes to catch up at the pace of its last block.

@@ -35,6 +35,9 @@ struct progress {
     unsigned slow_blocks;   /* Consecutive blocks that took over two block times, including the current one. */
     uint64_t slow_after_ns; /* The value of block_ns when slow_blocks last rose, so that no block counts twice. */
     uint64_t age_set_ns;    /* When age_s was last set. */
+    /* The time that slow blocks have taken since the head became stale. Each counts for at most LIMIT_RECOVERY_MS, so
+     * that a leader may catch up after one very slow block. */
+    uint64_t slow_total_ns;
     /* The number and commit time of the last block before the chain began to fall behind. */
     uint64_t pace_number, pace_ns;
     /* The highest value in this term of the head's timestamp minus the monotonic time, in seconds, or 0. */
@@ -55,7 +58,7 @@ void progress_on_age(struct progress *p, uint64_t age_s, uint64_t now_ns);
 uint64_t progress_note_timestamp(struct progress *p, uint64_t timestamp, uint64_t now_ns);
 /* Counts the current block as slow once it has taken two block times. Call this after progress_on_page(). */
 void progress_on_time(struct progress *p, uint64_t block_time_ns, uint64_t now_ns);
-/* Returns whether this leader's head is stale and is not catching up. */
+/* Returns whether this leader's head is stale and is not catching up, or only between recurring slow blocks. */
 bool progress_falls_behind(const struct progress *p, uint64_t now_ns);
 /* Notes that a follower receives this leader's blocks. Only then is a burst enough to set steady_ns: a leader with a
  * failed signer would otherwise end the round before anybody could notice. */

@@ -120,6 +120,43 @@ static void test_the_pace_covers_the_blocks_since_the_chain_fell_behind(void **s
     assert_int_equal(progress_pace_ms(&p), 2500);
 }
 
+/* Commits a block that takes `slow_s` seconds, and a burst of nine more. The block time is one second. */
+static void commit_slow_block_and_burst(struct progress *p, uint64_t slow_s, uint64_t *now_s, uint64_t *age_s)
+{
+    for (uint64_t s = 0; s < slow_s; s++) {
+        progress_on_time(p, S, ++*now_s * S);
+        progress_on_age(p, ++*age_s, *now_s * S);
+    }
+    for (uint64_t blocks = 1; blocks <= 9; blocks += 8) {
+        page.head.number += blocks;
+        progress_on_page(p, &page, 60 * S, *now_s * S + blocks);
+    }
+    *age_s -= 10;
+    progress_on_age(p, *age_s, *now_s * S);
+}
+
+static void test_slow_blocks_that_recur_while_the_lag_shrinks(void **state)
+{
+    struct progress p = {0};
+    uint64_t now_s = 1, age_s = 120;
+    (void)state;
+    page.head_changed_ms = 0;
+    progress_on_page(&p, &page, 60 * S, now_s * S);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_false(progress_falls_behind(&p, now_s * S));
+        commit_slow_block_and_burst(&p, 8, &now_s, &age_s);
+    }
+    assert_true(progress_falls_behind(&p, now_s * S));
+    assert_in_range(progress_pace_ms(&p), 799, 800);
+
+    /* Once the chain has caught up, the count starts again. One very slow block is not enough. */
+    progress_on_age(&p, 0, now_s * S);
+    age_s = 1;
+    commit_slow_block_and_burst(&p, 40, &now_s, &age_s);
+    progress_on_age(&p, 1, now_s * S);
+    assert_false(progress_falls_behind(&p, now_s * S));
+}
+
 static void test_lost_time_needs_no_wall_clock(void **state)
 {
     struct progress p = {0};
@@ -178,6 +215,7 @@ int main(void)
         cmocka_unit_test(test_the_block_of_a_predecessor_does_not_count_for_its_successor),
         cmocka_unit_test(test_a_stale_head_must_catch_up),
         cmocka_unit_test(test_the_pace_covers_the_blocks_since_the_chain_fell_behind),
+        cmocka_unit_test(test_slow_blocks_that_recur_while_the_lag_shrinks),
         cmocka_unit_test(test_lost_time_needs_no_wall_clock),
         cmocka_unit_test(test_the_block_time),
         cmocka_unit_test(test_jitter_on_a_fast_chain_is_no_lost_time),
