@@ -20,8 +20,8 @@ void gossip_reset(struct gossip *g, const struct known_cluster *k)
 {
     /* The first block that tests the new leader's gossip is two above the consensus head, because this follower may not
      * have applied the previous leader's last block yet. */
-    *g =
-        (struct gossip){.term = k->last.term, .accounted_number = k->view.head.number + 1, .knows_head = g->knows_head};
+    *g = (struct gossip){
+        .term = k->last.term, .accounted_number = k->view.head.number + 1, .seen_number = g->seen_number};
 }
 
 void gossip_on_silence(struct gossip *g, const struct known_cluster *k)
@@ -31,17 +31,15 @@ void gossip_on_silence(struct gossip *g, const struct known_cluster *k)
 
 void gossip_on_head(struct gossip *g, uint64_t number, uint64_t now_ns)
 {
-    /* The head with which op-node starts did not come by gossip. It can be above the consensus head, if this conductor
-     * has restarted too and has not applied its log yet. */
-    if (!g->knows_head) {
-        g->knows_head = number != 0;
+    /* Only a head that has risen can have come by gossip. The one with which op-node starts can be above the consensus
+     * head, if this conductor has restarted too and has not applied its log yet. It is still there when the conductor
+     * learns who leads. */
+    const bool has_risen = g->seen_number != 0 && number > g->seen_number;
+    if (has_risen && number > max_u64(g->accounted_number, g->derived_number))
+        *g = (struct gossip){.term = g->term, .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS};
+    if (number > g->derived_number)
         g->accounted_number = max_u64(g->accounted_number, number);
-    } else if (number > max_u64(g->accounted_number, g->derived_number)) {
-        *g = (struct gossip){.term = g->term,
-                             .accounted_number = number,
-                             .works_until_ns = now_ns + LIMIT_GOSSIP_WORKS_MS * MS_NS,
-                             .knows_head = true};
-    }
+    g->seen_number = number;
 }
 
 void gossip_on_derived_head(struct gossip *g, uint64_t number)
@@ -51,7 +49,8 @@ void gossip_on_derived_head(struct gossip *g, uint64_t number)
     if (number > g->accounted_number)
         g->works_until_ns = 0;
     g->derived_number = number;
-    g->knows_head = g->knows_head || number != 0;
+    if (number != 0)
+        g->seen_number = number;
 }
 
 void gossip_on_replay(struct gossip *g, const struct msg_node_result *result, uint64_t target, enum replay_kind kind,

@@ -21,7 +21,7 @@ struct gossip {
     uint64_t works_until_ns;
     /* Until this time, blocks are replayed without waiting for gossip. Afterwards, gossip is tested again. */
     uint64_t probe_ns;
-    bool knows_head;        /* op-node has shown a head since it last started or failed to answer. */
+    uint64_t seen_number;   /* op-node's last head, or 0 if it has shown none since it started or failed to answer. */
     bool has_failed;        /* The last replay failed. */
     unsigned misses;        /* The number of consecutive replays that op-node needed. */
     uint64_t missed_blocks; /* The number of blocks in the replays that `misses` counts. */

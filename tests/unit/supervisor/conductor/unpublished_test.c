@@ -319,6 +319,21 @@ static void followers_with_too_few_peers_still_count(void **state)
     assert_int_equal(ms_until_transfer(1000), 1000);
 }
 
+/* After a restart, the conductor applies its log only once it has learned who leads. */
+static void a_head_that_op_node_had_before_confirms_nothing(void **state)
+{
+    (void)state;
+    follow_b();
+    stay(2000, 20, NODE_NO);
+    f->consensus.term = 3;
+    fake_publish(f);
+    fake_leadership(f, 3, false, "c");
+    stay(2000, 20, NODE_NO);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+    stay(1000, 21, NODE_NO);
+    assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +363,7 @@ int main(void)
         TR(a_member_that_shares_an_op_node_does_not_clear_the_leader),
         TR(nor_does_one_that_does_not_know_it),
         TR(followers_with_too_few_peers_still_count),
+        TR(a_head_that_op_node_had_before_confirms_nothing),
     };
     return cmocka_run_group_tests_name("unpublished", tests, NULL, NULL);
 }
