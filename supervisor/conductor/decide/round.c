@@ -221,5 +221,9 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     step.outcome = ROUND_FAILED;
     step.next.number++;
     step.next.last_backoff_ms = is_seen_slowly ? 0 : (uint32_t)backoff_ms;
+    /* Suppose that a conductor restarts and leads just before the outage, which begins before a follower has confirmed
+     * its blocks. Its first restart during the outage must not wait for a backoff that has grown since. */
+    if (f->round.last_backoff_ms == 0)
+        step.next.repaired_leaders = 0;
     return step;
 }

@@ -167,6 +167,19 @@ static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
     assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
 }
 
+static void the_end_of_the_first_round_forgets_such_turns(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    for (unsigned round = 0; round < 2; round++) {
+        const uint64_t number = f->record.attempt.round.number;
+        report_of(B)->attempt.round = (struct round_id){number, f->record.attempt.round.last_backoff_ms, 1U << B};
+        while (f->record.attempt.round.number == number)
+            stay(250, 16, NODE_YES);
+        assert_int_equal(f->record.attempt.round.repaired_leaders, round == 0 ? 0 : 1U << B);
+    }
+}
+
 static void a_repaired_leader_has_its_turn_before_any_round(void **state)
 {
     (void)state;
@@ -220,7 +233,7 @@ static void until_then_it_is_no_target(void **state)
     report_attempt(C, ATTEMPT_STALLED, 1);
     report_of(C)->attempt.round.repaired_leaders = 1U << B;
     assert_in_range(ms_until_transfer(0), LATE_MS + 5000, LATE_MS + 5500);
-    expect_target("c");
+    expect_target("b"); /* It had to wait for the second round. */
 }
 
 static void no_attempt_fails_while_the_conductor_is_paused(void **state)
@@ -516,6 +529,7 @@ int main(void)
         TR(a_repair_goes_first_only_while_it_is_recent),
         TR(but_it_stays_before_the_voters_without_one),
         TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
+        TR(the_end_of_the_first_round_forgets_such_turns),
         TR(a_repaired_leader_has_its_turn_before_any_round),
         TR(a_voter_that_has_had_its_turn_campaigns_later),
         TR(a_change_of_the_membership_begins_a_new_round_if_positions_matter),
