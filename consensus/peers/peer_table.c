@@ -25,6 +25,17 @@ struct peer *peers_find(const struct peers *p, uint64_t id)
     return NULL;
 }
 
+/* Returns whether this is the control connection of a member that was added in a configuration which this server
+ * lacks. Suppose that this server has the only healthy sequencer, and that only that new member reaches it. The leader
+ * can learn of it only if the new member gets its status reports. */
+static bool is_from_newer_member(const struct conn *c)
+{
+    const struct peers *p = c->peers;
+    return !c->dialed && c->is_up && !c->is_closed && c->purpose == PURPOSE_CONTROL &&
+           peers_find(p, c->hello.raft_id) == NULL && c->hello.membership_index >= p->membership.index &&
+           identity_has_cluster(p->cluster_id) && !conn_is_non_member(c);
+}
+
 static void send_reports(struct peers *p, uint64_t now_ms)
 {
     struct frame_out out = {.payload_len = 0};
@@ -39,6 +50,11 @@ static void send_reports(struct peers *p, uint64_t now_ms)
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next)
         if (peer->control.state == DIAL_UP)
             conn_send_small(peer->control.conn, &out);
+    for (struct conn *c = p->conns, *next; c != NULL; c = next) {
+        next = c->next;
+        if (is_from_newer_member(c))
+            conn_send_small(c, &out);
+    }
 }
 
 void peers_tick(struct peers *p, uint64_t now_ms)

@@ -159,6 +159,36 @@ static void test_status_reports_are_exchanged(void **state)
     assert_true(peers_contact_ms(b.peers, a.self.raft_id) > 0);
 }
 
+static bool has_fresh_report_of_a(void)
+{
+    struct msg_status_report got;
+    uint64_t age_ms;
+    peers_set_status_report(a.peers, &(struct msg_status_report){.paused = 1});
+    return peers_get_status_report(b.peers, a.self.raft_id, clock_mono_ms(), &got, &age_ms) &&
+           age_ms < LIMIT_REPORT_AGE_MS;
+}
+
+static void test_a_member_of_a_newer_configuration_gets_status_reports_until_it_is_removed(void **state)
+{
+    (void)state;
+    side_open(&a, "seq-0", 1, 7, 0);
+    side_open(&b, "seq-1", 2, 7, 0);
+    struct membership with_b = both(), without_b = with_b;
+    without_b.count = 1;
+    with_b.index = without_b.index + 1;
+    peers_sync(a.peers, &without_b, false);
+    peers_sync(b.peers, &with_b, false);
+    for (unsigned i = 0; i < WAIT_MS / 100 && !has_fresh_report_of_a(); i++)
+        run_for(100);
+    assert_true(has_fresh_report_of_a());
+
+    without_b.index = with_b.index + 1;
+    peers_sync(a.peers, &without_b, false);
+    for (unsigned i = 0; i < WAIT_MS / 100 && has_fresh_report_of_a(); i++)
+        run_for(100);
+    assert_false(has_fresh_report_of_a());
+}
+
 static void test_answers_reach_a_server_that_is_not_configured(void **state)
 {
     struct wire_msg result = {.kind = WIRE_APPEND_RESULT, .term = 3};
@@ -428,6 +458,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_early_reports_keep_the_rate, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_an_unchanged_report_is_sent_less_often, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_status_reports_are_exchanged, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_a_member_of_a_newer_configuration_gets_status_reports_until_it_is_removed,
+                                        rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_a_member_that_was_added_again_is_let_in, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_versions_are_exchanged, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_answers_reach_a_server_that_is_not_configured, rig_setup, rig_teardown),
