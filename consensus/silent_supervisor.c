@@ -39,13 +39,13 @@ static uint32_t list_unreachable(const struct core *core, uint64_t now_ms)
     return unreachable;
 }
 
-/* Returns whether the sender could publish blocks itself, or could pass leadership on to a possible sequencer that this
- * leader does not reach. Suppose that this leader publishes nothing, and that only a witness reaches the one healthy
- * voter. Without the second case, the leader would stay until its supervisor returns. */
+/* Returns whether the sender could publish blocks itself, or could pass leadership on to an untried voter with peers
+ * that this leader does not reach. Suppose that this leader publishes nothing, and that only a witness reaches the one
+ * healthy voter. Without the second case, the leader would stay until its supervisor returns. */
 static bool offers_blocks(const struct msg_status_report *r, uint32_t unreachable)
 {
     return (r->rank_inputs.eligibility == ELIGIBILITY_FULL && r->attempt.has_no_peers == 0) ||
-           (r->failover.sequencers & unreachable) != 0;
+           (r->attempt.untried_voters & unreachable) != 0;
 }
 
 /* Returns the most eligible voter whose supervisor works, or 0 if there is none. With `must_offer_blocks`, it must also

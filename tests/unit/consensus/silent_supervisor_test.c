@@ -227,19 +227,21 @@ static void test_a_sequencer_that_only_an_intermediary_reaches(void **state)
     intermediary->attempt.has_no_peers = 1;
     assert_int_equal(find_target(NOW), 0);
 
-    intermediary->failover.sequencers = 1U << 2;
-    assert_int_equal(find_target(NOW + 100), 0);
-    assert_int_equal(find_target(NOW + 1100), 2);
+    intermediary->failover.sequencers = 1U << 2; /* The third has no peers either. */
+    assert_int_equal(find_target(NOW + 2000), 0);
+    intermediary->attempt.untried_voters = 1U << 2;
+    assert_int_equal(find_target(NOW + 2100), 0);
+    assert_int_equal(find_target(NOW + 3100), 2);
     intermediary->rank_inputs.eligibility = ELIGIBILITY_NONE;
-    assert_int_equal(find_target(NOW + 1200), 2);
+    assert_int_equal(find_target(NOW + 3200), 2);
     intermediary->failover.gossip = GOSSIP_RECEIVED;
-    assert_int_equal(find_target(NOW + 1300), 0);
+    assert_int_equal(find_target(NOW + 3300), 0);
 
     /* The leader can judge a voter that it reaches, and this one is not fully eligible. */
     intermediary->failover.gossip = GOSSIP_UNKNOWN;
     f.statuses[2].is_away = false;
     f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_MAYBE;
-    assert_int_equal(find_target(NOW + 1400), 0);
+    assert_int_equal(find_target(NOW + 3400), 0);
 }
 
 static void test_only_a_ready_voter_is_a_target(void **state)
