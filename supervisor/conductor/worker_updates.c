@@ -91,7 +91,7 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
      * predate the start. The result of the start command provides the state instead. */
     if (c->sequencer.step != STEP_START)
         op_node_observe_sequencer(&f->node, sequencer_observation_of(h->sequencer_active));
-    if (changes.has_recovered || changes.may_be_new)
+    if (changes.has_recovered || changes.may_be_new || attempt_is_repaired_by(&c->attempt, f, changes.passes_again))
         attempt_note_repair(&c->attempt);
     fence_observe_node(&c->fence, f, c->sequencer.operation.is_partial);
     sequencer_on_node(&c->sequencer, &changes);

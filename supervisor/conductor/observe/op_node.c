@@ -149,13 +149,13 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     if (h->reason >= HEALTH_REASON_COUNT)
         n->health.reason = HEALTH_UNKNOWN;
     changes.has_full_check = h->is_full_check && !(is_clock_suspect && h->reason == HEALTH_UNSAFE_LAG);
-    uint32_t failed = n->failing & ~HEALTH_BITS_OF_PROGRESS;
+    const uint32_t failed = n->failing;
     const bool had_no_peers = n->has_no_peers;
     if (changes.has_full_check)
         store_full_check(n, now_ns);
     changes.has_peers_again = had_no_peers && !n->has_no_peers;
-    changes.has_recovered = (failed & ~n->failing) != 0 || has_l1_again || has_synced || has_el_answered ||
-                            has_head_again || changes.has_peers_again;
+    changes.passes_again = failed & ~n->failing;
+    changes.has_recovered = has_l1_again || has_synced || has_el_answered || has_head_again || changes.has_peers_again;
     compare_heads(n, head, now_ns, &changes);
     return changes;
 }

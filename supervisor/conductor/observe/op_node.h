@@ -69,8 +69,8 @@ struct op_node {
 struct op_node_changes {
     bool is_accepted; /* The report is about the current op-node process. If not, all other fields are false. */
     bool has_full_check;
-    /* A failed health check passes again, op-node has L1, peers or a head again, or its execution client has finished
-     * syncing or answers at last. Checks that fail whenever the chain stalls (HEALTH_BITS_OF_PROGRESS) do not count. */
+    uint32_t passes_again; /* The HEALTH_BIT()s of the checks that had failed, and now pass. */
+    /* op-node has L1, peers or a head again, or its execution client has finished syncing or answers at last. */
     bool has_recovered;
     bool has_peers_again; /* op-node had no peer at all, and has one now. */
     bool may_be_new;      /* An unmanaged op-node answers again after an outage, so it may have been restarted. */
