@@ -31,6 +31,7 @@ static void on_health(void *ctx, const struct page_health *page)
         LOG_INFO("Identified the consensus client", LOG_S("kind", client_of(d->client_kind)->name));
     }
     commands_note_head(d->commands, &page->last.unsafe_head);
+    commands_note_chain(d->commands, &page->last.facts.chain);
     if (page->last.sequencer_active == NODE_NO)
         commands_note_inactive(d->commands);
     d->output.send(d->output.ctx, MSG_HEALTH, 0, &page->last);

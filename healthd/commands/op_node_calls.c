@@ -100,6 +100,10 @@ void command_make_call(struct commands *c, uint64_t now_ns)
         command_finish(c, NODE_TIMEOUT, NODE_DONT_KNOW, "too late to start the sequencer", now_ns);
         return;
     }
+    if (command_is_for_other_chain(c)) {
+        command_finish(c, NODE_REFUSED, NODE_DONT_KNOW, "op-node follows another chain", now_ns);
+        return;
+    }
     c->asked_ns = now_ns;
     c->call = make_call(c, remaining_ms(c, now_ns));
     if (c->call == NULL)

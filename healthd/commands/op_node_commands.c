@@ -45,7 +45,7 @@ bool commands_is_idle(const struct commands *c)
 
 bool commands_may_be_active(const struct commands *c)
 {
-    return c->may_be_active;
+    return c->may_be_active && !command_is_for_other_chain(c);
 }
 
 static void on_second_stop(void *ctx, const struct rpc_answer *a)
@@ -60,7 +60,7 @@ void commands_note_inactive(struct commands *c)
     if (c->busy && c->job.cmd.verb != NODE_CMD_FOLLOW)
         return;
     c->may_be_active = false;
-    if (c->stop_state != STOP_ANSWERED && c->second_stop == NULL && c->queued == 0)
+    if (c->stop_state != STOP_ANSWERED && c->second_stop == NULL && c->queued == 0 && !command_is_for_other_chain(c))
         c->second_stop = rpc_start(c->outbound, c->config->node_rpc, "admin_stopSequencer", "[]",
                                    SECOND_STOP_TIMEOUT_MS, on_second_stop, c);
 }
@@ -73,6 +73,11 @@ bool commands_is_wedged(const struct commands *c)
 void commands_note_head(struct commands *c, const struct block_id *head)
 {
     c->reported_head = *head;
+}
+
+void commands_note_chain(struct commands *c, const struct chain_id *chain)
+{
+    c->reported_chain = *chain;
 }
 
 void commands_note_rewinds(struct commands *c, uint64_t rewind_count)

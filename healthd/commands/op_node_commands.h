@@ -57,6 +57,8 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
 
 /* Records op-node's unsafe head from the latest health report. */
 void commands_note_head(struct commands *c, const struct block_id *head);
+/* Records op-node's chain from the latest health report. */
+void commands_note_chain(struct commands *c, const struct chain_id *chain);
 /* Records how often op-node has rewound. Call this whenever msg_health.rewind_count may have changed. */
 void commands_note_rewinds(struct commands *c, uint64_t rewind_count);
 /* Cancels the commands that still have payloads to post. Call this when consensus has discarded blocks. */

@@ -38,6 +38,7 @@ struct commands {
     bool may_be_active;
     uint64_t rewind_count;
     struct block_id reported_head;
+    struct chain_id reported_chain;
     enum stop_state stop_state;
     /* A repeat of an unanswered admin_stopSequencer call, or NULL. It runs independently of `job`. */
     struct rpc_call *second_stop;
@@ -83,6 +84,13 @@ struct commands {
 /* ---- op_node_commands.c ---- */
 /* Ends the command that is running, and reports its result. */
 void command_finish(struct commands *c, enum node_rc rc, enum node_tristate active, const char *text, uint64_t now_ns);
+
+/* Returns whether op-node follows another chain than the current or last command has named. The supervisor sends no
+ * commands then, but one that has hung decides before it has read the health reports that have piled up. */
+static inline bool command_is_for_other_chain(const struct commands *c)
+{
+    return chain_id_differs(&c->job.cmd.chain, &c->reported_chain);
+}
 
 /* ---- op_node_steps.c ---- */
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns);

@@ -94,7 +94,8 @@ struct msg_node_cmd {
     uint64_t rewind_count;
     uint32_t client_kind; /* An enum client_kind. */
     uint32_t needs_blocks;
-    uint64_t may_rewind; /* op-node must abandon its newest blocks, so the replay may start below its head. */
+    uint64_t may_rewind;   /* op-node must abandon its newest blocks, so the replay may start below its head. */
+    struct chain_id chain; /* The cluster's chain, if known. An op-node that healthd finds on another gets no call. */
 };
 
 enum node_rc {

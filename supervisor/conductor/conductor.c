@@ -23,7 +23,12 @@ static int send_for_sequencer(void *ctx, enum proc_role to, enum msg_type type, 
     /* The successor takes the reason for a transfer from this node's status report. */
     if (type == MSG_TRANSFER)
         conductor_send_status_report(c);
-    return conductor_send(c, to, type, request_id, body, fd);
+    if (type != MSG_NODE_CMD)
+        return conductor_send(c, to, type, request_id, body, fd);
+
+    struct msg_node_cmd cmd = *(const struct msg_node_cmd *)body;
+    cmd.chain = c->facts.cluster.view.chain;
+    return conductor_send(c, to, type, request_id, &cmd, fd);
 }
 
 struct conductor *conductor_new(const struct options *opts, const struct conductor_io *io, uint64_t now_ns)

@@ -113,6 +113,36 @@ static void test_who_op_node_is(void **state)
     assert_true(id != 0 && facts->node_id != 0 && facts->node_id != id);
 }
 
+static void run_command(enum node_verb verb, const struct chain_id *chain)
+{
+    const unsigned results = b.results;
+    const struct msg_node_cmd cmd = {.verb = verb, .deadline_mono_ns = clock_mono_ns() + 10000 * MS, .chain = *chain};
+    healthd_handle_message(b.healthd, MSG_NODE_CMD, 1, &cmd, -1);
+    RUN_UNTIL(b.results > results);
+}
+
+static void test_an_op_node_of_another_chain_gets_no_command(void **state)
+{
+    (void)state;
+    fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":10," GENESIS "}");
+    check();
+    const struct chain_id own = b.health.facts.chain;
+    run_command(NODE_CMD_TAKEOVER, &own);
+    assert_true(healthd_may_be_active(b.healthd));
+
+    fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":11," GENESIS "}");
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    check();
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
+    check();
+    assert_false(healthd_may_be_active(b.healthd)); /* If the supervisor exits, healthd stops nothing. */
+    run_command(NODE_CMD_STOP, &own);
+    assert_int_equal(b.result.rc, NODE_REFUSED);
+    assert_int_equal(fake_node_calls(b.node, FAKE_STOP), 0);
+    run_command(NODE_CMD_STOP, &b.health.facts.chain);
+    assert_int_equal(fake_node_calls(b.node, FAKE_STOP), 1);
+}
+
 static void test_one_that_does_not_say_is_unknown_and_healthy(void **state)
 {
     static const char *const ANSWERS[] = {NULL, "null", "{\"peerID\":\"\",\"l1_chain_id\":1,\"l2_chain_id\":10}",
@@ -319,6 +349,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_who_op_node_is),
+        T(test_an_op_node_of_another_chain_gets_no_command),
         T(test_one_that_does_not_say_is_unknown_and_healthy),
         T(test_the_ancestor_is_asked_for_at_once),
         T(test_a_lower_head_after_a_crash_is_no_rewind),

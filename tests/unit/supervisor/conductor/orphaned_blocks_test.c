@@ -472,6 +472,14 @@ static void test_op_node_stays_foreign_while_consensus_restarts(void **state)
     assert_int_not_equal(f->record.reason, READY_OTHER_CHAIN);
 }
 
+static void test_a_command_names_the_clusters_chain(void **state)
+{
+    (void)state;
+    f->consensus.chain.l2_id = f->more.facts.chain.l2_id = 10;
+    stay(500, 10, NODE_YES);
+    assert_int_equal(expect_command(NODE_CMD_STOP).body.node_cmd.chain.l2_id, 10);
+}
+
 static void test_a_new_healthd_gets_the_last_query(void **state)
 {
     (void)state;
@@ -550,6 +558,7 @@ int main(void)
         TF(test_a_start_says_how_often_op_node_had_rewound),
         TF(test_op_node_stays_foreign_until_healthd_has_asked_again),
         TF(test_op_node_stays_foreign_while_consensus_restarts),
+        TF(test_a_command_names_the_clusters_chain),
         TL(test_a_failure_as_leader_is_forgotten_when_consensus_rewinds),
         TF(test_a_rewind_is_forgotten_when_healthd_exits),
     };
