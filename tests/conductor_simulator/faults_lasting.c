@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #define MINUTE_MS UINT64_C(60000)
-/* The tables of blocks and log entries must also hold the recovery. */
+/* The tables of blocks and log entries must also hold the recovery, which can replace all these blocks. */
 #define OUTAGE_BLOCKS_MAX 10000
 #define DRAIN_MS 1000
 

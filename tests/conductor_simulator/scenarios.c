@@ -9,7 +9,7 @@
 #define SHARES 10000
 #define HOUR_MS UINT64_C(3600000)
 /* A long run ends early at this log index, which takes about an hour at 200 ms blocks. */
-#define LONG_RUN_ENTRIES (AGREEMENT_INDEX_MAX * 3 / 4)
+#define LONG_RUN_ENTRIES 15000
 #define GENTLE_GAP_MS 3000
 /* So soon after a leader has gone, a node that is ready leads. */
 #define ELECTION_MS 4000

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define AGREEMENT_INDEX_MAX 20000
+#define AGREEMENT_INDEX_MAX 40000
 #define AGREEMENT_TERM_MAX 20000
 
 struct agreed_entry { /* at one index */
