@@ -48,13 +48,31 @@ static bool offers_blocks(const struct msg_status_report *r, uint32_t unreachabl
            (r->attempt.untried_voters & unreachable) != 0;
 }
 
-/* Returns the most eligible voter whose supervisor works, or 0 if there is none. With `must_offer_blocks`, it must also
- * pass offers_blocks(). The search starts at a different member every second, so that a target whose transfers fail is
- * not chosen forever. */
-static uint64_t find_transfer_target(const struct core *core, bool must_offer_blocks, uint64_t now_ms)
+/* Returns the members that have passed offers_blocks() for some time. A new offer proves little. If the voter's
+ * supervisor has hung too, it has not had the time to confirm a block. And if a sequencer fails, an intermediary keeps
+ * reporting it for a moment after this leader has noticed. */
+static uint32_t list_lasting_offers(const struct core *core, struct silent_supervisor *silent, uint32_t unreachable,
+                                    uint64_t now_ms)
 {
     const struct membership *m = core_membership(core);
-    const uint32_t unreachable = list_unreachable(core, now_ms);
+    uint32_t offers = 0;
+
+    for (unsigned i = 0; i < m->count; i++) {
+        struct msg_status_report report;
+        if ((unreachable & UINT32_C(1) << i) != 0 || !get_current_report(core, m->members[i].id, now_ms, &report) ||
+            !offers_blocks(&report, unreachable))
+            silent->no_offer_ms[i] = now_ms;
+        else if (now_ms >= silent->no_offer_ms[i] + LIMIT_RESPONSE_MS)
+            offers |= UINT32_C(1) << i;
+    }
+    return offers;
+}
+
+/* Returns the most eligible voter among `candidates`, or 0 if there is none. The search starts at a different member
+ * every second, so that a target whose transfers fail is not chosen forever. */
+static uint64_t find_transfer_target(const struct core *core, uint32_t candidates, uint64_t now_ms)
+{
+    const struct membership *m = core_membership(core);
     uint32_t best = ELIGIBILITY_UNREPORTED;
     uint64_t best_id = 0;
 
@@ -62,10 +80,10 @@ static uint64_t find_transfer_target(const struct core *core, bool must_offer_bl
         const uint64_t position = (now_ms / 1000 + i) % m->count;
         const struct member *voter = &m->members[position];
         struct msg_status_report report;
-        if (voter->role != MEMBER_VOTER || voter->id == core->raft_id || (unreachable & UINT32_C(1) << position) != 0 ||
+        if (voter->role != MEMBER_VOTER || voter->id == core->raft_id || (candidates & UINT32_C(1) << position) == 0 ||
             !get_current_report(core, voter->id, now_ms, &report))
             continue;
-        if (eligibility_of(&report) > best && (!must_offer_blocks || offers_blocks(&report, unreachable))) {
+        if (eligibility_of(&report) > best) {
             best = eligibility_of(&report);
             best_id = voter->id;
         }
@@ -132,19 +150,15 @@ static bool lacks_timely_blocks(const struct core *core, uint64_t id, const stru
 static uint64_t find_successor(const struct core *core, struct silent_supervisor *silent,
                                const struct msg_status_report *own, uint64_t silent_ms, uint64_t now_ms)
 {
-    const uint64_t best_id = find_transfer_target(core, false, now_ms);
-    const uint64_t offering_id = find_transfer_target(core, true, now_ms);
+    const uint32_t unreachable = list_unreachable(core, now_ms);
+    const uint32_t offers = list_lasting_offers(core, silent, unreachable, now_ms);
+    const uint64_t best_id = find_transfer_target(core, ~unreachable, now_ms);
+    const uint64_t offering_id = find_transfer_target(core, offers, now_ms);
     const bool commits_blocks = own->sequencing && now_ms < core->head_changed_ms + own->late_ms;
 
-    if (offering_id == 0)
-        silent->no_offer_ms = now_ms;
     if (best_id == 0 || !commits_blocks || is_objected_to(core, best_id, silent_ms, now_ms))
         return best_id;
-    /* A new offer proves little. If the voter's supervisor has hung too, it has not had the time to confirm a block.
-     * And an intermediary keeps reporting a sequencer for a moment after that has failed. */
-    if (now_ms < silent->no_offer_ms + LIMIT_RESPONSE_MS)
-        return 0;
-    return lacks_timely_blocks(core, offering_id, own, silent_ms, now_ms) ? offering_id : 0;
+    return offering_id != 0 && lacks_timely_blocks(core, offering_id, own, silent_ms, now_ms) ? offering_id : 0;
 }
 
 void silent_supervisor_tick(struct core *core, struct silent_supervisor *silent, uint64_t now_ms)

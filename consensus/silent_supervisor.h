@@ -2,13 +2,17 @@
 #ifndef OC_CONSENSUS_SILENT_SUPERVISOR_H
 #define OC_CONSENSUS_SILENT_SUPERVISOR_H
 
+#include "shared/proto/chain_facts.h"
+
 #include <stdint.h>
 
 struct core;
 
 struct silent_supervisor {
     uint64_t transfer_term; /* The last term in which this module began a transfer, or 0. */
-    uint64_t no_offer_ms;   /* The last time during a silence at which no voter could publish or pass leadership on. */
+    /* By position in the membership, the last time during a silence at which a member could neither publish blocks nor
+     * pass leadership on. */
+    uint64_t no_offer_ms[CLUSTER_SERVERS_MAX];
 };
 
 /* While the supervisor's last status report is older than LIMIT_REPORT_AGE_MS, this node uses the longest campaign

@@ -244,6 +244,23 @@ static void test_a_sequencer_that_only_an_intermediary_reaches(void **state)
     assert_int_equal(find_target(NOW + 3400), 0);
 }
 
+/* The third voter's supervisor hangs too, and the witness reports it as a sequencer for a moment longer. */
+static void test_an_offer_that_moves_to_an_intermediary_is_new(void **state)
+{
+    (void)state;
+    f.statuses[0].record.sequencing = 1;
+    f.statuses[0].age_ms = 9000;
+    f.statuses[1].record.rank_inputs.eligibility = ELIGIBILITY_NONE;
+    f.statuses[1].record.failover.sequencers = f.statuses[1].record.attempt.untried_voters = 1U << 2;
+    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
+    assert_int_equal(find_target(NOW), 0);
+
+    f.statuses[0].age_ms = 11000;
+    f.statuses[2].age_ms = LIMIT_REPORT_AGE_MS;
+    assert_int_equal(find_target(NOW + 100), 0);
+    assert_int_equal(find_target(NOW + 1000), 2);
+}
+
 static void test_only_a_ready_voter_is_a_target(void **state)
 {
     struct member_status *target = &f.statuses[2];
@@ -284,6 +301,7 @@ int main(void)
         T(test_a_leader_whose_transfer_has_failed),
         T(test_a_follower_whose_supervisor_has_just_returned),
         T(test_a_sequencer_that_only_an_intermediary_reaches),
+        T(test_an_offer_that_moves_to_an_intermediary_is_new),
         T(test_only_a_ready_voter_is_a_target),
         T(test_the_target_rotates),
         T(test_a_sequencer_that_builds_on_orphaned_blocks),
