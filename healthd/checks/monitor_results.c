@@ -108,7 +108,10 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
     if (m->config->node_kind == CLIENT_AUTO && may_replace_kind)
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
     m->page.last.is_identified = 1;
-    m->page.last.facts.chain = f->chain;
+    /* An op-node of another chain must not get commands only because optimism_rollupConfig fails once. */
+    const bool is_same_node = f->node_id != 0 && f->node_id == m->page.last.facts.node_id;
+    if (chain_id_is_known(&f->chain) || !is_same_node)
+        m->page.last.facts.chain = f->chain;
     m->page.last.facts.node_id = f->node_id;
     m->page.last.block_time_ms = f->block_time_ms;
     if (f->unknown_fork.time_s != 0 && f->unknown_fork.time_s != m->page.last.client.unknown_fork.time_s)

@@ -93,6 +93,14 @@ static void check(void)
     RUN_UNTIL(b.full_checks > before);
 }
 
+static void check_after_silence(void)
+{
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
+    check();
+    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
+    check();
+}
+
 static void test_who_op_node_is(void **state)
 {
     const struct chain_facts *facts = &b.health.facts;
@@ -106,11 +114,22 @@ static void test_who_op_node_is(void **state)
     const uint64_t id = facts->node_id;
     /* After a silence, another process may answer. */
     fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2b\"}");
-    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
-    check();
-    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
-    check();
+    check_after_silence();
     assert_true(id != 0 && facts->node_id != 0 && facts->node_id != id);
+}
+
+static void test_the_same_op_node_keeps_its_chain_after_an_error(void **state)
+{
+    (void)state;
+    fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":10," GENESIS "}");
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2a\"}");
+    check();
+    fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, FAKE_ERROR, "out of order");
+    check_after_silence();
+    assert_int_equal(b.health.facts.chain.l2_id, 10);
+    fake_node_set_mode(b.node, FAKE_SELF, FAKE_RESULT, "{\"peerID\":\"16Uiu2b\"}");
+    check_after_silence();
+    assert_int_equal(b.health.facts.chain.l2_id, 0);
 }
 
 static void run_command(enum node_verb verb, const struct chain_id *chain)
@@ -131,10 +150,7 @@ static void test_an_op_node_of_another_chain_gets_no_command(void **state)
     assert_true(healthd_may_be_active(b.healthd));
 
     fake_node_set_mode(b.node, FAKE_ROLLUP_CONFIG, FAKE_RESULT, "{\"l1_chain_id\":1,\"l2_chain_id\":11," GENESIS "}");
-    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_HTTP_500, NULL);
-    check();
-    fake_node_set_mode(b.node, FAKE_SYNC, FAKE_NORMAL, NULL);
-    check();
+    check_after_silence();
     assert_false(healthd_may_be_active(b.healthd)); /* If the supervisor exits, healthd stops nothing. */
     run_command(NODE_CMD_STOP, &own);
     assert_int_equal(b.result.rc, NODE_REFUSED);
@@ -349,6 +365,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_who_op_node_is),
+        T(test_the_same_op_node_keeps_its_chain_after_an_error),
         T(test_an_op_node_of_another_chain_gets_no_command),
         T(test_one_that_does_not_say_is_unknown_and_healthy),
         T(test_the_ancestor_is_asked_for_at_once),
