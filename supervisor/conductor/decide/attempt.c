@@ -26,16 +26,6 @@ enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns)
     return is_later_repair && attempt_is_extra(t) ? VISIBLE_REPAIR_REPEATED : VISIBLE_REPAIR_EARLIER;
 }
 
-bool attempt_is_repaired_by(const struct attempt *t, const struct facts *f, uint32_t checks)
-{
-    /* A check that the outage itself makes fail says nothing about this node. Unpublished blocks make the builder and
-     * the followers' unsafe heads fall behind, but not the safe head, because op-batcher reads from the leader. */
-    uint32_t symptoms = HEALTH_BITS_OF_PROGRESS;
-    if (attempt_result_of(t, f) == ATTEMPT_UNPUBLISHED)
-        symptoms &= ~HEALTH_BIT(HEALTH_SAFE_LAG);
-    return (checks & ~symptoms) != 0;
-}
-
 static void record_failure(struct attempt *t, const struct facts *f, enum attempt_result result)
 {
     /* A repair before the node's first failed attempt may predate the outage, so it does not delay the next one. */

@@ -45,8 +45,6 @@ struct attempt {
 /* Returns how this node's attempt in the current round has failed, or ATTEMPT_NONE. */
 enum attempt_result attempt_result_of(const struct attempt *t, const struct facts *f);
 enum visible_repair attempt_repair_of(const struct attempt *t, uint64_t now_ns);
-/* Returns whether it is a visible repair that the health checks with these HEALTH_BIT()s pass again. */
-bool attempt_is_repaired_by(const struct attempt *t, const struct facts *f, uint32_t checks);
 /* Returns whether this node's last attempt in this outage, in whichever round, was rejected, with no repair since. */
 static inline bool attempt_was_last_rejected(const struct attempt *t)
 {

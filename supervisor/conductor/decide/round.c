@@ -114,12 +114,18 @@ static bool is_last_block_timely(const struct survey *survey, const struct facts
 
 /* Returns whether the round rests on the word of a single follower that has had its attempt. Suppose that only B's P2P
  * is broken, and that A and B are the only sequencers. B misses A's blocks, takes over and publishes nothing, and A
- * returns. Each further round would cost users blocks that A would have published. The round therefore lasts until B is
- * repaired, or a second follower misses the blocks too. */
+ * returns. Each further round would cost users blocks that A would have published. The round therefore lasts until B
+ * changes visibly, or a second follower misses the blocks too. */
 static bool rests_on_one_follower(const struct survey *survey, const struct known_cluster *k)
 {
     return survey->leader_result == ATTEMPT_UNPUBLISHED &&
            survey->follower_results == result_bit(ATTEMPT_UNPUBLISHED) && gossip_count_missing(k) < 2;
+}
+
+void round_note_fresh_safe_head(struct round *r, const struct facts *f, enum attempt_result own)
+{
+    if (own == ATTEMPT_UNPUBLISHED && !cluster_is_led_here(&f->cluster))
+        r->has_changed = true;
 }
 
 /* Returns whether the chain has fallen so far behind that gossip drops its blocks, so that users see none of them. */
@@ -203,7 +209,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
             step.next = (struct round_id){.number = f->round.number + 1};
         return step;
     }
-    if (own == ATTEMPT_NONE || rests_on_one_follower(&survey, &f->cluster))
+    if (own == ATTEMPT_NONE || (rests_on_one_follower(&survey, &f->cluster) && !r->has_changed))
         return step;
 
     const enum attempt_result best = survey.leader_result != ATTEMPT_NONE ? survey.leader_result : own;

@@ -30,6 +30,7 @@ struct round {
     uint64_t steady_ns, block_ns; /* The values of these fields of struct progress at that call. */
     bool has_unpublished;         /* An attempt in this round has published nothing. */
     bool has_stall;               /* An attempt in this round has stalled, or ended even worse. */
+    bool has_changed;             /* This follower has changed visibly since its attempt published nothing. */
     bool is_under_way;            /* A voter's attempt has failed in this round. */
     bool is_attempting;           /* There is a leader, and its attempt has not failed. */
     uint64_t attempted_ns;        /* How long that has been so in this round. */
@@ -57,6 +58,10 @@ struct round_step {
 
 /* Advances the backoff, and returns whether the round has ended. `own` is the result of this node's attempt. */
 struct round_step round_update(struct round *r, const struct facts *f, enum attempt_result own);
+
+/* Notes that this node passes the check of its safe head again. That is no repair, because a late batch has this effect
+ * on all nodes, again and again. But it is a visible change, so a round that rests on this follower's word may end. */
+void round_note_fresh_safe_head(struct round *r, const struct facts *f, enum attempt_result own);
 
 /* Returns the time from which a repaired voter may interrupt the leader's attempt, or UINT64_MAX if no such voter is
  * ready. That is not at once, for this reason: a slow block makes a follower fail a health check, the follower finishes

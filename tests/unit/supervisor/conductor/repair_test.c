@@ -74,46 +74,6 @@ static void the_first_answer_of_the_execution_client_is_a_repair(void **state)
     expect_repair_at_next_check();
 }
 
-/* "a" fails its attempt and follows "b". Its health check `reason` then fails, and passes again. */
-static void pass_check_after_attempt(enum attempt_result result, enum health_reason reason)
-{
-    if (result == ATTEMPT_UNPUBLISHED) {
-        f->consensus.commits_total++;
-        build_blocks(1, 1000);
-        report_gossip(B, GOSSIP_MISSING);
-        report_gossip(C, GOSSIP_MISSING);
-    }
-    ms_until_transfer(result == ATTEMPT_UNPUBLISHED ? 1000 : 0);
-    follow_b();
-    f->more.failing = HEALTH_BIT(reason);
-    stay(500, f->consensus.head.number, NODE_NO);
-    assert_int_equal(f->record.attempt.result, result);
-    f->more.failing = 0;
-    stay(500, f->consensus.head.number, NODE_NO);
-}
-
-static void a_fresh_safe_head_is_a_repair_after_unpublished_blocks(void **state)
-{
-    (void)state;
-    pass_check_after_attempt(ATTEMPT_UNPUBLISHED, HEALTH_SAFE_LAG);
-    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
-    assert_int_not_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
-}
-
-static void but_not_after_a_stall(void **state)
-{
-    (void)state;
-    pass_check_after_attempt(ATTEMPT_STALLED, HEALTH_SAFE_LAG);
-    assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
-}
-
-static void a_builder_that_gets_the_successors_blocks_is_no_repair(void **state)
-{
-    (void)state;
-    pass_check_after_attempt(ATTEMPT_UNPUBLISHED, HEALTH_BOOST_UNHEALTHY);
-    assert_int_equal(f->record.attempt.result, ATTEMPT_UNPUBLISHED);
-}
-
 /* ---- how long a repair lasts ---- */
 
 static void a_repair_lasts_until_a_follower_receives_the_blocks(void **state)
@@ -328,9 +288,6 @@ int main(void)
         TR(the_end_of_a_sync_is_a_repair),
         TR(having_a_head_again_is_a_repair),
         TR(the_first_answer_of_the_execution_client_is_a_repair),
-        TR(a_fresh_safe_head_is_a_repair_after_unpublished_blocks),
-        TR(but_not_after_a_stall),
-        TR(a_builder_that_gets_the_successors_blocks_is_no_repair),
         TR(a_repair_lasts_until_a_follower_receives_the_blocks),
         TR(and_until_its_own_op_node_does),
         TR(a_repair_lasts_while_the_head_is_stale),

@@ -225,6 +225,28 @@ static void one_follower_gets_one_trial_until_it_is_repaired(void **state)
     assert_int_equal(ms_until_transfer(1000), 1000);
 }
 
+static void its_fresh_safe_head_is_no_repair_but_lets_the_round_end(void **state)
+{
+    (void)state;
+    f->consensus.commits_total++;
+    build_blocks(1, 1000);
+    miss_gossip();
+    (void)ms_until_transfer(1000);
+    follow_b();
+    f->consensus.servers[C].report_age_ms = UINT64_MAX;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 0);
+    const uint64_t round = f->record.attempt.round.number;
+    f->more.failing = HEALTH_BIT(HEALTH_SAFE_LAG);
+    for (unsigned second = 0; second < 60; second++)
+        stay(1000, f->consensus.head.number, NODE_NO);
+    assert_int_equal(f->record.attempt.round.number, round);
+
+    f->more.failing = 0;
+    stay(1000, f->consensus.head.number, NODE_NO);
+    assert_int_equal(f->record.attempt.round.number, round + 1);
+    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
+}
+
 static void a_voter_without_peers_is_never_tried(void **state)
 {
     (void)state;
@@ -355,6 +377,7 @@ int main(void)
         TR(from_the_third_round_a_slow_first_block_may_finish),
         TR(the_alert_lasts_through_the_attempts_of_later_rounds),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
+        TR(its_fresh_safe_head_is_no_repair_but_lets_the_round_end),
         TR(a_voter_without_peers_is_never_tried),
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
         TR(it_waits_to_see_whether_a_restarted_voter_becomes_its_peer),
