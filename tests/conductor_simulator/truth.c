@@ -347,7 +347,9 @@ void truth_look(struct world *w)
         t->calm_ms = 0;
     if (truth_is_settled(w)) {
         t->settled_ms = w->now_ms;
-        t->calm_faults = t->faults;
+        /* Blocks that nobody gets are on time, but their leader may already have decided to give way. */
+        const bool is_unpublished = t->sequencer != NULL && t->sequencer->truth.unpublished >= UNPUBLISHED_MIN;
+        t->calm_faults = t->faults - is_unpublished;
         t->unable_hosts = 0;
     }
     if (!w->liveness.is_on)

@@ -72,7 +72,7 @@ struct truth {
     /* The cluster is calm while blocks come on time and every member is able. */
     uint64_t calm_ms;      /* since when; 0: it is not */
     uint64_t settled_ms;   /* the last time at which it had been calm for long */
-    uint64_t calm_faults;  /* `faults` then */
+    uint64_t calm_faults;  /* `faults` then, less one that still kept blocks from being published */
     unsigned unable_hosts; /* since then; a bit for each */
     /* Trouble ends with some blocks in a row that are on time. */
     unsigned blocks_in_a_row;
