@@ -65,10 +65,18 @@ static void run_first_heavy_block(struct world *w, uint64_t period, uint64_t del
     w->playing = slowdown.import_ms == 0 ? "the first slow build" : "the first slow import";
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         faults_slow_down(h, slowdown, NEVER);
-    for (world_wake(w); w->blocks[w->last_acked].id.number <= slowdown.first; world_step(w))
+    uint64_t committed_ms = NEVER;
+    for (world_wake(w); w->blocks[w->last_acked].id.number <= slowdown.first; world_step(w)) {
         expect_stall(w, planned_stall_ms(w) + progress_slow_block_ms(w, delay_ms));
+        if (w->blocks[w->last_acked].id.number == slowdown.first)
+            committed_ms = w->last_acked_ms;
+    }
+    /* A voter that fails while it imports the block, and then finishes the import, has a visible repair. That earns it
+     * one attempt besides those of the rounds. */
+    const struct host *builder = w->truth.sequencer;
+    const bool was_repaired = slowdown.import_ms > 0 && builder != NULL && builder->truth.timeout_ms > committed_ms;
     run_ms(w, w->block_time_ms / 2); /* the block may have been committed while a transfer was stopping op-node */
-    expect_transfers(w, leaders, deadline_cost_of(w, delay_ms).transfers);
+    expect_transfers(w, leaders, deadline_cost_of(w, delay_ms).transfers + was_repaired);
 }
 
 void scenario_heavy_block(struct world *w)
