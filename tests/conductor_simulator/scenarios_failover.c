@@ -73,8 +73,8 @@ static void run_first_heavy_block(struct world *w, uint64_t period, uint64_t del
     }
     /* A voter that fails while it imports the block, and then finishes the import, has a visible repair. That earns it
      * one attempt besides those of the rounds. */
-    const struct host *builder = w->truth.sequencer;
-    const bool was_repaired = slowdown.import_ms > 0 && builder != NULL && builder->truth.timeout_ms > committed_ms;
+    const struct host *sequencer = w->truth.sequencer;
+    const bool was_repaired = slowdown.import_ms > 0 && sequencer != NULL && sequencer->truth.timeout_ms > committed_ms;
     run_ms(w, w->block_time_ms / 2); /* the block may have been committed while a transfer was stopping op-node */
     expect_transfers(w, leaders, deadline_cost_of(w, delay_ms).transfers + was_repaired);
 }
