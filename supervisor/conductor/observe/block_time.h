@@ -1,8 +1,9 @@
 /* Measures the block time from the numbers and timestamps of op-node's unsafe heads. The rollup configuration has only
- * whole seconds, so it cannot give a block time below one second. The function changes only struct block_time. */
+ * whole seconds, so it cannot give a block time below one second. The functions change only struct block_time. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_BLOCK_TIME_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_BLOCK_TIME_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct block_time {
@@ -12,5 +13,7 @@ struct block_time {
 };
 
 void block_time_on_head(struct block_time *t, uint64_t number, uint64_t timestamp);
+/* Returns whether the measurement spans enough seconds for `ms` to be close to the true block time. */
+bool block_time_is_measured(const struct block_time *t);
 
 #endif

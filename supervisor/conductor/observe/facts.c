@@ -35,6 +35,7 @@ static void update_timing(struct facts *f)
 {
     f->timing = (struct deadline_settings){
         .intervals = facts_intervals(f),
+        .guesses_block_time = f->node.health.block_time_ms == 0 && !block_time_is_measured(&f->node.block_time),
         .disk_ms = fastest_voter_disk_ms(&f->cluster),
         .start_ms = limit_status_calls_ms(f->node.health.client.status_ms),
         .other_sequencers = count_other_sequencers(&f->cluster),
@@ -105,7 +106,10 @@ static void update_deadline(struct facts *f, uint64_t building_ns)
      * slow block, a sequencer often commits several quick ones before the page is read again. The first block of such a
      * burst is the slow one, so its commit time is used. */
     const uint64_t built_ns = saturating_sub(p->block_ns, f->cluster.view.burst_ms * MS_NS);
-    const uint64_t build_ns = cluster_is_led_here(&f->cluster) ? saturating_sub(built_ns, building_ns) : 0;
+    /* When consensus wakes from a hang, its page can show a successor's blocks before its message ends this node's
+     * leadership. The hang would then count as a slow block. */
+    const bool is_own_block = cluster_is_led_here(&f->cluster) && f->cluster.view.term <= f->cluster.led_term;
+    const uint64_t build_ns = is_own_block ? saturating_sub(built_ns, building_ns) : 0;
     if (!block_id_equal(&f->deadline.head, &p->head))
         deadline_on_head(&f->deadline, &f->timing, &p->head, build_ns / MS_NS);
     for (const struct page_server *s = NULL; (s = cluster_next_reporting(&f->cluster, s)) != NULL;) {

@@ -94,7 +94,9 @@ void deadline_on_head(struct deadline_state *d, const struct deadline_settings *
 {
     struct deadline_state sample = {.slow_number = head->number};
     build_ms = min_u64(build_ms, deadline_doubled_ms(s, deadline_first_ms(d, s), d->timeouts));
-    if (d->timeouts > 0)
+    /* The estimate after a timeout includes the block time. If a restarted leader guessed 2 s for that, the members
+     * that have measured less would take its first block for a slow one. */
+    if (d->timeouts > 0 && !s->guesses_block_time)
         sample.slow_ms = duration_after_timeout_ms(d, s, build_ms);
     else if (build_ms > 2 * s->intervals.block_ms)
         sample.slow_ms = build_ms;

@@ -30,11 +30,14 @@
 #include "shared/base/time_limits.h"
 #include "shared/proto/failover_report.h"
 
+#include <stdbool.h>
+
 /* This many doublings take even the shortest progress deadline beyond the usual --failover.max-deadline. */
 #define DEADLINE_TIMEOUTS_MAX 8
 
 struct deadline_settings {
     struct base_intervals intervals;
+    bool guesses_block_time;   /* Neither the rollup configuration nor a long enough measurement has given it yet. */
     uint64_t disk_ms;          /* The disk write time of the fastest other voter. No leader can commit faster. */
     uint64_t start_ms;         /* The time that a client with slow status calls adds to each start of the sequencer. */
     unsigned other_sequencers; /* The number of other voters, apart from witnesses. */

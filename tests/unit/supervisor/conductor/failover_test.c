@@ -61,6 +61,31 @@ static void a_successor_has_the_doubled_deadline_and_remembers_its_build(void **
     (void)stop_for_transfer();
 }
 
+/* Consensus wakes from a hang. Its page shows the successor's blocks before its message ends this node's leadership. */
+static void blocks_of_a_later_term_are_not_remembered_as_slow(void **state)
+{
+    (void)state;
+    stay(2250, 13, NODE_YES);
+    f->consensus.term = 2;
+    fake_set_head(f, 15);
+    fake_run_ms(f, 250);
+    assert_int_equal(f->record.failover.deadline.head.number, 15);
+    assert_int_equal(f->record.failover.deadline.slow_ms, 0);
+}
+
+/* The conductor has just started, and assumes 2 s. Members that have measured less would read that as slowness. */
+static void a_leader_that_does_not_know_the_block_time_reports_no_slow_block(void **state)
+{
+    (void)state;
+    lead_beside(READY_OK);
+    report_of(1)->failover.deadline = (struct deadline_state){.head = fake_block(10), .timeouts = 1};
+    stay(250, 10, NODE_YES);
+    fake_set_head(f, 11);
+    fake_run_ms(f, 250);
+    assert_int_equal(f->record.failover.deadline.head.number, 11);
+    assert_int_equal(f->record.failover.deadline.slow_ms, 0);
+}
+
 static void slow_blocks_do_not_excuse_an_unresponsive_client(void **state)
 {
     (void)state;
@@ -284,6 +309,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TB(a_transfer_for_lateness_doubles_the_deadline_until_the_next_commit),
         TB(a_successor_has_the_doubled_deadline_and_remembers_its_build),
+        TB(blocks_of_a_later_term_are_not_remembered_as_slow),
+        T(a_leader_that_does_not_know_the_block_time_reports_no_slow_block),
         TB(slow_blocks_do_not_excuse_an_unresponsive_client),
         TB(nor_a_leader_that_alone_lacks_its_last_block),
         TB(unless_the_chain_was_already_behind),

@@ -196,6 +196,21 @@ static void test_jitter_on_a_fast_chain_is_no_lost_time(void **state)
     assert_true(progress_stays_behind(&p, 200));
 }
 
+/* Blocks are 200 ms apart, and the first two lie on either side of a whole second. */
+static void test_one_second_is_too_short_a_measurement(void **state)
+{
+    struct block_time t = {0};
+    (void)state;
+    assert_false(block_time_is_measured(&t));
+    block_time_on_head(&t, 4, 1000);
+    block_time_on_head(&t, 5, 1001);
+    assert_int_equal(t.ms, 1000);
+    assert_false(block_time_is_measured(&t));
+    block_time_on_head(&t, 14, 1002);
+    assert_int_equal(t.ms, 200);
+    assert_true(block_time_is_measured(&t));
+}
+
 static void test_the_block_time_may_change(void **state)
 {
     struct block_time t = {0};
@@ -219,6 +234,7 @@ int main(void)
         cmocka_unit_test(test_lost_time_needs_no_wall_clock),
         cmocka_unit_test(test_the_block_time),
         cmocka_unit_test(test_jitter_on_a_fast_chain_is_no_lost_time),
+        cmocka_unit_test(test_one_second_is_too_short_a_measurement),
         cmocka_unit_test(test_the_block_time_may_change),
     };
     return cmocka_run_group_tests_name("progress", tests, NULL, NULL);
