@@ -106,10 +106,13 @@ static bool builds_orphaned_blocks(const struct host *h)
     return !block_is_good(w, w->chain_head) && !is_recent(w, h->truth.elected_ms, STALE_MS - LATE_SLACK_MS);
 }
 
-/* A repaired voter does not wait for the full verdict on the leader's gossip. Two unpublished blocks are enough. */
+/* A repaired voter does not wait for the full verdict on the leader's gossip. Two unpublished blocks are enough. A
+ * third that arrives does not clear the leader at once, because a follower cannot import it without the other two. */
 static bool yields_to_repaired_voter(const struct host *from, const struct host *to)
 {
-    return from->truth.unpublished >= 2 && to != NULL && is_recent(from->world, to->truth.unable_ms, CLAIM_MS);
+    const struct world *w = from->world;
+    const bool is_unpublished = from->truth.unpublished >= 2 || is_recent(w, from->truth.unpublished_pair_ms, STALE_MS);
+    return is_unpublished && to != NULL && is_recent(w, to->truth.unable_ms, CLAIM_MS);
 }
 
 static void check_target(const struct host *from, const struct host *to)

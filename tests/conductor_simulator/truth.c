@@ -215,6 +215,8 @@ void truth_note_gossip(struct host *h, bool is_received)
 {
     struct host_truth *t = &h->truth;
     t->unpublished = is_received ? 0 : t->unpublished + 1;
+    if (t->unpublished >= 2)
+        t->unpublished_pair_ms = h->world->now_ms;
     if (t->unpublished >= UNPUBLISHED_MIN)
         t->suspected_until_ms = NEVER;
     else if (is_received && t->suspected_until_ms == NEVER)
