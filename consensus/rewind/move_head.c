@@ -118,6 +118,7 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
     struct head_input c = {.block_index = v->chain.block_index,
                            .members = &v->members,
                            .ages = &rewind->ages,
+                           .discarded_head = rewind->discarded_head,
                            .last_index = core_view(core).last_index};
     const struct member_report *self = member_reports_self(&v->members);
     /* watch.stall_l1 is the L1 head at the time when blocks stopped being committed. It is used only after the
@@ -145,6 +146,8 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
     if (position != rewind->head_position || (self != NULL && hash_is_known(self->rewound_to.hash)))
         core_mark_dirty(core);
     rewind->head_position = position;
+    if (position == POSITION_ON_DISCARDED)
+        rewind->discarded_head = self->head;
     rewind->assessed_head = has_applied_stored_log(core) ? rewind->op_node_head : (struct block_id){0};
     rewind->chain = v->members.chain;
     advice_update(core, rewind, &c, now_ms);

@@ -53,6 +53,7 @@ struct rewind {
     struct head_verdict verdict;
     enum head_position head_position; /* Where op-node's head lies relative to the committed chain. */
     struct block_id assessed_head;    /* The unsafe head that it describes. Zero until the stored log is applied. */
+    struct block_id discarded_head;   /* The last unsafe head whose position was POSITION_ON_DISCARDED. */
     struct chain_id chain;            /* The chain IDs and the genesis hash of the cluster's chain. */
     struct advice_state recovery;
     struct prune_mark prune;

@@ -41,10 +41,15 @@ static bool may_be_orphaned(const struct head_input *in, const struct member_rep
     enum rewind_reason reason = block_index_discard_reason(index, &m->head);
     if (reason == REWIND_L1_REORG || reason == REWIND_MAJORITY)
         return true;
+    /* When a rewind is partly undone, the block index also forgets the higher blocks, so that a quorum can bring them
+     * back. But suppose that L1 returns to the origin of block 13, and that a further reorg orphans block 14 again. An
+     * op-node in follow mode stays on block 14. If it looked merely ahead, nothing would make it leave that block. */
+    const struct block_id *head = block_index_head(index);
+    if (head != NULL && m->head.number > head->number && block_id_equal(&m->head, &in->discarded_head))
+        return true;
     /* A rewind to below the block index leaves only the heights of some discarded blocks. A follower's op-node may be
      * ahead merely because it has got new blocks before this node has applied them, and a leader's by the
      * block that it is committing. */
-    const struct block_id *head = block_index_head(index);
     const bool is_ahead = in->is_leader && head != NULL && m->head.number > head->number + 1;
     if (reason == REWIND_NONE && (contradicts_index(index, &m->head) || is_ahead))
         reason = block_index_discard_reason_by_height(index, &m->head);

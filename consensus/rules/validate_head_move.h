@@ -53,8 +53,9 @@ struct head_input {
     const struct member_reports *members;
     const struct evidence_ages *ages; /* NULL if all evidence is newer than the committed chain. */
     struct rebuilt_block rebuilt;
-    uint64_t last_index; /* The index of this node's last log entry. */
-    uint64_t stall_l1;   /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
+    struct block_id discarded_head; /* The last head of this node's op-node that was POSITION_ON_DISCARDED. */
+    uint64_t last_index;            /* The index of this node's last log entry. */
+    uint64_t stall_l1; /* The highest L1 head of any op-node at the start of the stall, or 0 without a stall. */
     const struct block_id *requested_head; /* The head that an operator wants adopted, or NULL. */
     bool is_leader;                        /* This node leads, and has applied all committed entries. */
     bool is_forced; /* The request may discard blocks, because it has --force or follows the recovery advice. */

@@ -49,6 +49,21 @@ static void on_a_discarded_block(void **state)
     }
 }
 
+static void above_a_partly_undone_rewind(void **state)
+{
+    (void)state;
+    const struct head_input remembered = {.discarded_head = make_block(115, 1)};
+    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+    history_move(block_index, make_block(113, 1), REWIND_MAJORITY);
+    SELF->head = make_block(115, 1);
+    assert_int_equal(position_with(remembered), POSITION_ON_DISCARDED);
+    SELF->head = make_block(116, 1);
+    assert_int_equal(position_with(remembered), POSITION_ON_CHAIN);
+    SELF->head = make_block(115, 1);
+    history_move(block_index, SELF->head, REWIND_MAJORITY);
+    assert_int_equal(position_with(remembered), POSITION_ON_CHAIN);
+}
+
 /* The operator may have rewound for an L1 reorg, which op-node notices only when it is reset or started. */
 static void on_an_operators_discarded_block_of_another_l1_fork(void **state)
 {
@@ -151,6 +166,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(without_a_verdict),
         MEMBERS_TEST(on_a_discarded_block),
+        MEMBERS_TEST(above_a_partly_undone_rewind),
         MEMBERS_TEST(on_an_operators_discarded_block_of_another_l1_fork),
         MEMBERS_TEST(when_a_reorg_is_proven),
         MEMBERS_TEST(when_l1_derives_another_block),
