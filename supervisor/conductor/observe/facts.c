@@ -35,7 +35,7 @@ static void update_timing(struct facts *f)
 {
     f->timing = (struct deadline_settings){
         .intervals = facts_intervals(f),
-        .guesses_block_time = f->node.health.block_time_ms == 0 && !block_time_is_measured(&f->node.block_time),
+        .guesses_block_time = !block_time_is_measured(&f->node.block_time),
         .disk_ms = fastest_voter_disk_ms(&f->cluster),
         .start_ms = limit_status_calls_ms(f->node.health.client.status_ms),
         .other_sequencers = count_other_sequencers(&f->cluster),

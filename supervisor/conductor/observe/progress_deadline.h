@@ -37,7 +37,7 @@
 
 struct deadline_settings {
     struct base_intervals intervals;
-    bool guesses_block_time;   /* Neither the rollup configuration nor a long enough measurement has given it yet. */
+    bool guesses_block_time;   /* It is not measured yet. The rollup configuration has only whole seconds. */
     uint64_t disk_ms;          /* The disk write time of the fastest other voter. No leader can commit faster. */
     uint64_t start_ms;         /* The time that a client with slow status calls adds to each start of the sequencer. */
     unsigned other_sequencers; /* The number of other voters, apart from witnesses. */

@@ -73,11 +73,13 @@ static void blocks_of_a_later_term_are_not_remembered_as_slow(void **state)
     assert_int_equal(f->record.failover.deadline.slow_ms, 0);
 }
 
-/* The conductor has just started, and assumes 2 s. Members that have measured less would read that as slowness. */
+/* The conductor has just started, and the rollup configuration has only whole seconds. Members that have measured less
+ * would read the difference as slowness. */
 static void a_leader_that_does_not_know_the_block_time_reports_no_slow_block(void **state)
 {
     (void)state;
     lead_beside(READY_OK);
+    f->more.block_time_ms = 1000;
     report_of(1)->failover.deadline = (struct deadline_state){.head = fake_block(10), .timeouts = 1};
     stay(250, 10, NODE_YES);
     fake_set_head(f, 11);
