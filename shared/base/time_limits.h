@@ -27,6 +27,9 @@ struct base_intervals {
 /* The block time of most chains. It is assumed until op-node reports its block time or the conductor has measured
  * it. */
 #define DEFAULT_BLOCK_TIME_MS UINT64_C(2000)
+/* The block time counts as measured once the blocks span this time. Two blocks that are only 200 ms apart can differ by
+ * a second in their timestamps, so one second proves nothing. */
+#define LIMIT_BLOCK_TIME_SPAN_MS UINT64_C(2000)
 /* No chain has a longer block time. The limit keeps the times that are derived from it from overflowing. */
 #define BLOCK_TIME_MAX_MS UINT64_C(3600000)
 

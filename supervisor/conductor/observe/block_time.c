@@ -1,14 +1,13 @@
 #include "supervisor/conductor/observe/block_time.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 /* One measurement of the block time averages about this many blocks. More blocks would reduce the error from
  * whole-second timestamps, but would be slower to show a change of the chain's block time. */
 #define MEAN_OF_BLOCKS 64
 /* A measurement of the block time starts over if its blocks' timestamps span this many seconds. */
 #define SECONDS_MAX 3600
-/* Two blocks that are only 200 ms apart can differ by a second in their timestamps, so one second proves nothing. */
-#define SPAN_MIN_MS 2000
 
 static uint64_t mean_block_time_ms(uint64_t blocks, uint64_t seconds)
 {
@@ -41,5 +40,5 @@ void block_time_on_head(struct block_time *t, uint64_t number, uint64_t timestam
 
 bool block_time_is_measured(const struct block_time *t)
 {
-    return t->ms * t->blocks >= SPAN_MIN_MS;
+    return t->ms * t->blocks >= LIMIT_BLOCK_TIME_SPAN_MS;
 }
