@@ -144,7 +144,7 @@ static void track_since(uint64_t *since_ns, bool holds, uint64_t now_ns)
         *since_ns = now_ns;
 }
 
-static void observe(struct round *r, const struct survey *survey, const struct facts *f)
+static void observe(struct round *r, const struct survey *survey, const struct facts *f, enum attempt_result own)
 {
     if (r->number != f->round.number || !r->is_under_way)
         *r = (struct round){.number = f->round.number, .steady_ns = r->steady_ns, .repaired_ns = r->repaired_ns};
@@ -155,6 +155,8 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     r->updated_ns = f->now_ns;
     if (survey->leader_result == ATTEMPT_SLOW)
         r->slow_waited_ns = r->waited_ns;
+    if (own == ATTEMPT_NONE)
+        r->own_failure_ns = r->attempted_ns + r->waited_ns;
     if (f->progress.block_ns > r->block_ns && !is_too_old_for_gossip(f))
         r->fresh_block_ns = r->attempted_ns + r->waited_ns;
     r->has_unpublished = (survey->results & result_bit(ATTEMPT_UNPUBLISHED)) != 0;
@@ -166,9 +168,9 @@ static void observe(struct round *r, const struct survey *survey, const struct f
 }
 
 /* Returns how much of the backoff must pass. While users see no blocks, each voter's next attempt is due within twice
- * the outage so far plus 60 s, and long attempts in the first round use up that time. Suppose that six of seven
- * sequencers stall, and that the last publishes nothing, or is slow and so far behind that gossip drops its blocks. A
- * voter that was repaired just after its own attempt has waited for a minute, and must not wait for a full backoff. */
+ * the outage so far plus 60 s, and long attempts in the first round use up that time. Suppose that seven sequencers
+ * fail, and that the best publishes nothing, or is slow and so far behind that gossip drops its blocks. A voter that
+ * was repaired just after its own attempt has waited for a minute, and must not wait for a full backoff. */
 static uint64_t find_wait_ms(const struct round *r, const struct facts *f, const struct survey *survey,
                              enum attempt_result best, uint64_t backoff_ms)
 {
@@ -177,14 +179,14 @@ static uint64_t find_wait_ms(const struct round *r, const struct facts *f, const
     if (best == ATTEMPT_STALLED)
         return max_u64(backoff_ms, r->slow_waited_ns / MS_NS + LIMIT_BACKOFF_FIRST_MS);
 
-    const bool follows_stalls =
-        survey->leader_result == ATTEMPT_UNPUBLISHED && (survey->results & result_bit(ATTEMPT_STALLED)) != 0;
+    /* Each follower watches its own limit. The leader has none, because a repair would show in its blocks at once. */
+    const bool follows_unpublished = survey->leader_result == ATTEMPT_UNPUBLISHED && !cluster_is_led_here(&f->cluster);
     const bool is_dropped = survey->leader_result == ATTEMPT_SLOW && is_too_old_for_gossip(f);
-    if (!(follows_stalls || is_dropped) || f->round.last_backoff_ms != 0)
+    if (!(follows_unpublished || is_dropped) || f->round.last_backoff_ms != 0)
         return backoff_ms;
 
-    const uint64_t seen_ms = is_dropped ? r->fresh_block_ns / MS_NS : 0;
-    const uint64_t left_ms = saturating_sub(2 * seen_ms + LIMIT_NEXT_ATTEMPT_MS, r->attempted_ns / MS_NS);
+    const uint64_t from_ms = (is_dropped ? r->fresh_block_ns : r->own_failure_ns) / MS_NS;
+    const uint64_t left_ms = saturating_sub(2 * from_ms + LIMIT_NEXT_ATTEMPT_MS, r->attempted_ns / MS_NS);
     return min_u64(backoff_ms, max_u64(left_ms, LIMIT_BACKOFF_FIRST_MS));
 }
 
@@ -197,7 +199,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
                               .has_timely_block =
                                   f->progress.block_ns > r->block_ns && is_last_block_timely(&survey, f)};
 
-    observe(r, &survey, f);
+    observe(r, &survey, f, own);
     r->steady_ns = f->progress.steady_ns;
     r->block_ns = f->progress.block_ns;
     if (has_steady_block && survey.leader != NULL && is_cured(&survey, &f->cluster)) {

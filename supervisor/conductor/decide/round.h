@@ -34,6 +34,7 @@ struct round {
     bool is_under_way;            /* A voter's attempt has failed in this round. */
     bool is_attempting;           /* There is a leader, and its attempt has not failed. */
     uint64_t attempted_ns;        /* How long that has been so in this round. */
+    uint64_t own_failure_ns;      /* How long this round had lasted when this node's attempt failed. */
     /* How long this round had lasted at the last block that was young enough for gossip. */
     uint64_t fresh_block_ns;
     /* Since when another voter has been ready for an attempt that a repair has earned it, or 0 if none is. */

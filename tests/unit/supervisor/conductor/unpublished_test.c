@@ -51,17 +51,42 @@ static void the_first_leader_stays_for_30_s(void **state)
     expect_target("b");
 }
 
-static void long_attempts_shorten_that_backoff(void **state)
+/* The attempt of "a" fails, and then that of "b", which takes 50 s. Returns how long "a" waits for the next round. */
+static uint64_t ms_until_round_after_long_attempt(void)
 {
-    (void)state;
-    report_attempt(B, ATTEMPT_STALLED, 2);
-    report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
-    build_blocks(50, 1000);
     miss_gossip();
-    assert_in_range(ms_until_transfer(1000), 10000, 12000);
+    (void)ms_until_transfer(1000);
+    if (f->page.wait_reason == WAIT_BLOCK_END)
+        end_block();
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    fake_leadership(f, 2, false, "b");
+    stay(50000, f->consensus.head.number, NODE_NO);
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(C)->failover.gossip_term = 2;
+
+    const uint64_t number = f->record.attempt.round.number;
+    uint64_t ms = 0;
+    for (; ms < NEVER_MS && f->record.attempt.round.number == number; ms += 250)
+        stay(250, f->consensus.head.number, NODE_NO);
+    return ms;
 }
 
-static void but_only_if_one_of_them_has_stalled(void **state)
+static void a_follower_shortens_that_backoff_after_long_attempts(void **state)
+{
+    (void)state;
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 0);
+    assert_in_range(ms_until_round_after_long_attempt(), 9000, 14000);
+}
+
+static void but_not_if_its_own_attempt_failed_late_in_the_round(void **state)
+{
+    (void)state;
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 0);
+    build_blocks(20, 1000);
+    assert_in_range(ms_until_round_after_long_attempt(), 29000, 31000);
+}
+
+static void the_leader_itself_does_not_shorten_it(void **state)
 {
     (void)state;
     report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
@@ -362,8 +387,9 @@ int main(void)
         TR(the_first_leader_returns_if_nobody_publishes),
         TR(a_repaired_voter_without_peers_is_not_worth_an_indirect_transfer),
         TR(the_first_leader_stays_for_30_s),
-        TR(long_attempts_shorten_that_backoff),
-        TR(but_only_if_one_of_them_has_stalled),
+        TR(a_follower_shortens_that_backoff_after_long_attempts),
+        TR(but_not_if_its_own_attempt_failed_late_in_the_round),
+        TR(the_leader_itself_does_not_shorten_it),
         TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
         TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
