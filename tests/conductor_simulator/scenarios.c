@@ -423,6 +423,7 @@ static const struct scenario SCENARIOS[] = {
     {"a restart loop", scenario_restart_loop, 0, false},
     {"restart loops with failed signers", scenario_unpublished_restart_loops, 0, false},
     {"restarts of leaders with failed signers", scenario_unpublished_leaders_restart, 0, false},
+    {"endless repairs", scenario_endless_repairs, 0, false},
     {"many faults", scenario_many_faults, SHARES, false},
 };
 
@@ -435,6 +436,8 @@ static bool has_non_voter(const struct scenario *s)
 
 unsigned scenarios_hosts_min(const struct scenario *s)
 {
+    if (s != NULL && s->run == scenario_endless_repairs)
+        return 6;
     return s != NULL && has_non_voter(s) ? 4 : 3;
 }
 

@@ -67,6 +67,7 @@ void scenario_return_among_rejected_starts(struct world *w);
 void scenario_restart_loop(struct world *w);
 void scenario_unpublished_restart_loops(struct world *w);
 void scenario_unpublished_leaders_restart(struct world *w);
+void scenario_endless_repairs(struct world *w);
 
 /* ---- scenarios_orders.c: halts and drains ---- */
 void scenario_ordered_halt(struct world *w);

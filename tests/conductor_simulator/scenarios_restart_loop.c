@@ -113,3 +113,68 @@ void scenario_unpublished_leaders_restart(struct world *w)
     expect_settled(w);
     w->liveness.is_on = false;
 }
+
+/* Returns the next host after `last` that has led and may be restarted, or `last` if there is none. */
+static struct host *find_next_to_restart(struct world *w, struct host *last, uint32_t candidates)
+{
+    for (unsigned step = 1; step <= w->host_count; step++) {
+        struct host *h = &w->hosts[(last->index + step) % w->host_count];
+        if ((candidates & 1U << h->index) != 0)
+            return h;
+    }
+    return last;
+}
+
+/* Each voter is owed an attempt, and another within 15 s of its first restart. At 2 s blocks, the attempts of more than
+ * five sequencers do not fit into 60 s. */
+static uint64_t find_excess_ms(const struct world *w)
+{
+    const uint64_t sequencers = truth_count_sequencers(w), attempt_ms = 5 * w->block_time_ms;
+    return w->block_time_ms > 1000 && sequencers > 5 ? (sequencers - 5) * 2 * attempt_ms : 0;
+}
+
+/* All sequencers have the same hidden fault. One of the first is repaired invisibly just after its attempt. The
+ * op-nodes of the others restart in turn, so that one of them has always earned another attempt. */
+void scenario_endless_repairs(struct world *w)
+{
+    struct host *restarted = expect_calm(w);
+    if (truth_count_sequencers(w) < 4)
+        return;
+    const enum host_fault fault = dice_chance(&w->dice, 50) ? HOST_SIGNER_FAILS : HOST_BUILDS_NOTHING;
+    const uint64_t *const last_block_ms =
+        fault == HOST_SIGNER_FAILS ? &w->replica.published_ms : &w->replica.committed_ms;
+    const unsigned healed_position = 1 + (unsigned)dice_below(&w->dice, 3);
+    const uint64_t period_ms = 1000 + dice_below(&w->dice, 5000), begin_ms = w->now_ms;
+    uint64_t restart_ms = begin_ms, healed_ms = NEVER, due_ms = begin_ms + STALL_MAX_MS;
+    struct host *healed = NULL;
+    uint32_t have_led = 0;
+
+    w->liveness.is_on = true; /* The rules about progress and transfers do not allow for restart loops. */
+    faults_hit_all(w, fault, NEVER);
+    for (; *last_block_ms <= healed_ms; run_ms(w, 50)) {
+        if (w->now_ms > due_ms)
+            world_fail(w, "a voter that was repaired after its attempt waits for over twice the outage plus 60 s");
+        struct host *leader = world_find_leader(w);
+        if (leader == NULL)
+            continue;
+        have_led |= 1U << leader->index;
+        if (healed == NULL && (unsigned)__builtin_popcount(have_led) == healed_position)
+            healed = leader;
+        if (healed == NULL || healed == leader)
+            continue;
+        if (healed_ms == NEVER) {
+            healed_ms = w->now_ms;
+            due_ms = healed_ms + 2 * (healed_ms - begin_ms) + UNPUBLISHED_MAX_MS + find_excess_ms(w);
+            faults_hit(healed, fault, w->now_ms);
+        }
+        const uint32_t candidates = have_led & ~(1U << leader->index | 1U << healed->index);
+        if (w->now_ms >= restart_ms && candidates != 0) {
+            restarted = find_next_to_restart(w, restarted, candidates);
+            restart(restarted, false, 50);
+            restart_ms = w->now_ms + period_ms;
+        }
+    }
+    faults_end(w, false);
+    expect_settled(w);
+    w->liveness.is_on = false;
+}

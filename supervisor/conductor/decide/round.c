@@ -167,10 +167,33 @@ static void observe(struct round *r, const struct survey *survey, const struct f
     track_since(&r->repaired_ns, survey->has_repaired_voter && !facts_is_halted(f), f->now_ns);
 }
 
-/* Returns how much of the backoff must pass. While users see no blocks, each voter's next attempt is due within twice
- * the outage so far plus 60 s, and long attempts in the first round use up that time. Suppose that seven sequencers
- * fail, and that the best publishes nothing, or is slow and so far behind that gossip drops its blocks. A voter that
- * was repaired just after its own attempt has waited for a minute, and must not wait for a full backoff. */
+/* Returns how long the round may last while users see no blocks. This voter may have been repaired just after its
+ * attempt, so its next one is due within twice the outage until then, plus 60 s. The outage includes the last backoff.
+ * On a slow chain, it began only when the blocks became too old for gossip. */
+static uint64_t find_limit_ms(const struct round *r, const struct facts *f, bool is_slow)
+{
+    const uint64_t outage_ms = f->round.last_backoff_ms + (is_slow ? r->fresh_block_ns : r->own_failure_ns) / MS_NS;
+    return 2 * outage_ms + LIMIT_NEXT_ATTEMPT_MS;
+}
+
+/* Returns whether the attempts have taken so long that the round ends without its backoff. */
+static bool are_attempts_overdue(const struct round *r, const struct facts *f, const struct survey *survey)
+{
+    /* Attempts can go on without helping or failing, as during a halt. The other voters' results still expire. */
+    if (r->attempted_ns >= LIMIT_ROUND_MAX_MS * MS_NS)
+        return true;
+
+    /* The deadlines limit the first attempts, but not those that repairs earn. If the op-nodes of four broken voters
+     * restart in turn, one of them is always untried, and the backoff would not begin for minutes. */
+    const bool is_slow = (survey->results & result_bit(ATTEMPT_SLOW)) != 0;
+    if (survey->leader->report.attempt.repair == VISIBLE_REPAIR_NONE || (is_slow && !is_too_old_for_gossip(f)))
+        return false;
+    return (r->attempted_ns + r->waited_ns) / MS_NS + LIMIT_ROUND_TRANSFERS_MS >= find_limit_ms(r, f, is_slow);
+}
+
+/* Returns how much of the backoff must pass. Long attempts shorten the first one. Suppose that seven sequencers fail,
+ * and that the best publishes nothing, or is slow and so far behind that gossip drops its blocks. A voter that was
+ * repaired just after its own attempt has waited for a minute, and must not wait for a full backoff. */
 static uint64_t find_wait_ms(const struct round *r, const struct facts *f, const struct survey *survey,
                              enum attempt_result best, uint64_t backoff_ms)
 {
@@ -185,8 +208,7 @@ static uint64_t find_wait_ms(const struct round *r, const struct facts *f, const
     if (!(follows_unpublished || is_dropped) || f->round.last_backoff_ms != 0)
         return backoff_ms;
 
-    const uint64_t from_ms = (is_dropped ? r->fresh_block_ns : r->own_failure_ns) / MS_NS;
-    const uint64_t left_ms = saturating_sub(2 * from_ms + LIMIT_NEXT_ATTEMPT_MS, r->attempted_ns / MS_NS);
+    const uint64_t left_ms = saturating_sub(find_limit_ms(r, f, is_dropped), r->attempted_ns / MS_NS);
     return min_u64(backoff_ms, max_u64(left_ms, LIMIT_BACKOFF_FIRST_MS));
 }
 
@@ -219,8 +241,7 @@ struct round_step round_update(struct round *r, const struct facts *f, enum atte
     uint64_t backoff_ms = round_next_backoff_ms(f->round.last_backoff_ms, best);
     if (best == ATTEMPT_SLOW && !is_seen_slowly)
         backoff_ms = min_u64(backoff_ms, max_u64(UINT64_C(2) * f->round.last_backoff_ms, LIMIT_ROUND_TOO_OLD_MS));
-    /* Attempts can go on without helping or failing, as during a halt. The other voters' results still expire. */
-    const bool is_over = r->is_attempting ? r->attempted_ns >= LIMIT_ROUND_MAX_MS * MS_NS
+    const bool is_over = r->is_attempting ? are_attempts_overdue(r, f, &survey)
                                           : r->waited_ns >= find_wait_ms(r, f, &survey, best, backoff_ms) * MS_NS;
     if (!is_over)
         return step;

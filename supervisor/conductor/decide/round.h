@@ -10,6 +10,7 @@
  *
  *   1. An attempt has helped. The next round, if there ever is one, starts again with the shortest backoff.
  *   2. The backoff is over. It counts the time for which a voter leads although its attempt has failed.
+ *   3. The attempts have taken so long that a voter which has failed is due for its next one.
  *
  * A round is only a number (struct round_id), which members exchange in their status reports. The newest one wins. Any
  * member may raise it. In particular, each voter whose attempt has failed times the backoff itself, so its result

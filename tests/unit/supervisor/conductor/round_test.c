@@ -324,6 +324,19 @@ static void attempts_of_five_minutes_in_all_end_a_round(void **state)
     assert_int_equal(f->record.reason, READY_OK);
 }
 
+static void attempts_that_repairs_earn_end_it_within_a_minute(void **state)
+{
+    (void)state;
+    (void)ms_until_transfer(0);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    report_of(B)->attempt.repair = VISIBLE_REPAIR_REPEATED;
+    fake_leadership(f, 2, false, "b");
+    stay(54000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_HELD_DOWN);
+    stay(2000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OK);
+}
+
 static void a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches(void **state)
 {
     (void)state;
@@ -540,6 +553,7 @@ int main(void)
         TR(a_leader_that_gives_up_without_starting_has_had_its_attempt),
         TR(in_a_long_stall_that_begins_a_round),
         TR(attempts_of_five_minutes_in_all_end_a_round),
+        TR(attempts_that_repairs_earn_end_it_within_a_minute),
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
         TR(so_does_one_that_derives_lost_blocks),
         TR(a_target_that_fails_does_not_hide_such_a_voter),
