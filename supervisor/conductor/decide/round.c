@@ -186,7 +186,8 @@ static bool are_attempts_overdue(const struct round *r, const struct facts *f, c
     /* The deadlines limit the first attempts, but not those that repairs earn. If the op-nodes of four broken voters
      * restart in turn, one of them is always untried, and the backoff would not begin for minutes. */
     const bool is_slow = (survey->results & result_bit(ATTEMPT_SLOW)) != 0;
-    if (survey->leader->report.attempt.repair == VISIBLE_REPAIR_NONE || (is_slow && !is_too_old_for_gossip(f)))
+    const bool is_earned = survey->leader != NULL && survey->leader->report.attempt.repair != VISIBLE_REPAIR_NONE;
+    if (!is_earned || (is_slow && !is_too_old_for_gossip(f)))
         return false;
     return (r->attempted_ns + r->waited_ns) / MS_NS + LIMIT_ROUND_TRANSFERS_MS >= find_limit_ms(r, f, is_slow);
 }
