@@ -49,7 +49,7 @@ def halt(s, kind):
     HALTS[kind](s)
     wait_halt(kind, *[n for n in s.c.nodes if n.running()])
     cl.wait_for(lambda: not s.sequencing_nodes(), 5, "the sequencer to stop")
-    since_ms, head = wall_ms(), s.c.leader().status()["unsafe_head"]
+    since_ms, head = wall_ms(), s.c.wait_leader().status()["unsafe_head"]
 
     def check(seconds=1.5):
         wait_halt(kind, *[n for n in s.c.nodes if n.running()])

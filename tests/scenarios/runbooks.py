@@ -451,6 +451,7 @@ def majority_lost_for_good(s):
     s.cost("the survivor is made a cluster of its own", force, lambda: s.c.wait_sequencer(40), 40)
     before = survivor.status()["term"]
     s.start(lead)
+    cl.wait_for(lambda: lead.log_text().count("Identified the consensus client") >= 2, 20, "its op-node to answer")
     s.leads_for(survivor, 1)
     assert survivor.status()["term"] == before and not lead.sequencing(), "a member of the old cluster has a say"
     cl.wait_for(lambda: "belong to different clusters" in survivor.log_text(), 10, "it to be refused by name")
