@@ -15,7 +15,7 @@ target_link_libraries(oc_consensus_peers PUBLIC oc_consensus_core oc_tls PkgConf
 # consensus/core, the features and the top-level files that need no event loop. The conductor simulator links this
 # library with its own channels, storage and peers.
 file(GLOB OC_CONSENSUS_FEATURE_SOURCES CONFIGURE_DEPENDS core/*.c commit/*.c rewind/*.c membership/*.c transfer/*.c
-     halt/*.c backfill/*.c export/*.c)
+     halt/*.c shadow/*.c backfill/*.c export/*.c)
 add_library(oc_consensus_node STATIC ${OC_CONSENSUS_FEATURE_SOURCES} election_preference.c node_callbacks.c
             node_schedule.c node_wiring.c publish_status.c silent_supervisor.c status_report.c)
 target_link_libraries(oc_consensus_node PUBLIC oc_consensus_core PkgConfig::UV)

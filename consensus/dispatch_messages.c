@@ -52,6 +52,7 @@ static void close_rpcd(struct channels *channels)
     member_changes_drop_callers(&channels->node->member_changes);
     export_drop_callers(&channels->node->exports);
     calls_drop_all(&channels->node->calls);
+    shadow_on_rpcd_gone(&channels->node->core, &channels->node->shadow);
 }
 
 static int open_ring(struct channels *channels, struct chan_msg *msg)
@@ -112,10 +113,17 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         member_changes_request(&n->core, &n->member_changes, msg);
         return 0;
     case MSG_ADOPT_HEAD:
-        adopt_head_request(&n->core, &n->rewind, msg);
+        if (shadow_find_state(&n->core, &n->shadow, NULL).mode == SHADOW_OFF)
+            adopt_head_request(&n->core, &n->rewind, msg);
+        else
+            core_reply(&n->core, msg->request_id, OC_ECONFLICT,
+                       "the Go op-conductor is in charge, so this cluster has no head");
         return 0;
     case MSG_ORDER:
         orders_request(&n->core, &n->halts, msg);
+        return 0;
+    case MSG_SHADOW_REPORT:
+        shadow_on_report(&n->core, &n->shadow, msg->body);
         return 0;
     case MSG_ACCEPT_LOSS:
         accept_lost_tail(n, msg);

@@ -36,6 +36,7 @@ struct node {
     struct transfer transfer;
     struct last_blocks last_blocks;
     struct halt_state halts;
+    struct shadow shadow;
     struct backfill backfill;
     struct exports exports;
     struct formation formation;

@@ -128,7 +128,10 @@ void node_publish_changes(struct node *n)
     if (other_cluster != n->other_cluster)
         core_mark_dirty(&n->core);
     n->other_cluster = other_cluster;
-    if (n->core.is_dirty)
+    const bool has_shadow_changed = shadow_review(&n->core, &n->shadow);
+    if (n->core.is_dirty || has_shadow_changed)
         publish_changes(n);
+    if (has_shadow_changed)
+        core_send_rpcd(&n->core, MSG_SHADOW_CHANGED, 0, &(struct msg_empty){0}, -1);
     keep_page_fresh(n, clock_mono_ns());
 }

@@ -92,6 +92,7 @@ void publish_page(struct node *n)
     page.transferring = view.transferring;
     page.relay_opens_ms = max_u64(last_block_relay_opens_ms(&n->last_blocks.for_transfer, view.term),
                                   last_block_relay_opens_ms(&n->last_blocks.for_membership, view.term));
+    page.shadow = shadow_find_state(&n->core, &n->shadow, NULL);
     page.head_changed_ms = n->core.head_changed_ms;
     page.burst_ms = n->core.head_changed_ms - n->core.burst_began_ms;
     page.commit_index = view.commit_index;
@@ -129,6 +130,9 @@ void publish_page(struct node *n)
     page.highest_level = LEVEL_HIGHEST;
     page.halt = orders_find_published_halt(&n->core);
     page.are_all_paused = n->halts.pauses.are_all_paused;
+    const struct order_command *last = &state_orders(n->core.state)->last;
+    if (last->verb == ORDER_VERB_IN_CHARGE || last->verb == ORDER_VERB_GO_IN_CHARGE)
+        memcpy(page.cancelled_switch, last->text, sizeof page.cancelled_switch);
     page.head_valid = head != NULL;
     uint64_t now_ns = clock_mono_ns();
     if (head != NULL)
@@ -171,6 +175,7 @@ void publish_leadership(struct node *n)
         .is_unstarted = n->core.config.listed.count > 0 && !core_has_blocks(&n->core),
         .halt_drain = orders_for_member(state_orders(n->core.state), n->core.raft_id, n->core.config.common.server_id),
         .head_valid = head != NULL};
+    now.halt_drain.shadow_mode = n->shadow.state.mode;
     core_server_name(&n->core, view.leader_id, now.leader_id);
     if (p->sent_once && memcmp(&now, &p->sent, sizeof now) == 0)
         return;

@@ -43,6 +43,7 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     completed.branch.rederived = n->rewind.rederivation.block;
     completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
     completed.applied_index = core_view(&n->core).applied_index;
+    completed.shadow = n->shadow.report;
     peers_set_status_report(n->core.peers, &completed);
     note_peer_disks(n, clock_mono_ms());
     commit_on_status_report(&n->commits, report);

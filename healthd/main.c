@@ -83,14 +83,15 @@ static int on_message(void *ctx, struct chan_msg *msg)
 }
 
 /* Called when the channel to the supervisor ends. Before exiting, healthd stops any sequencer that it has started,
- * because no other process is left to do so. */
+ * because no other process is left to do so. Beside a Go conductor it does not, because that sequencer may have been
+ * handed back since. */
 static void on_supervisor_end(void *ctx, int rc)
 {
     struct loop *l = ctx;
     chan_poll_close(&l->supervisor);
     if (rc != OC_ECLOSED)
         l->exit_code = WORKER_EXIT_INTERNAL;
-    if (l->healthd != NULL && healthd_may_be_active(l->healthd)) {
+    if (l->healthd != NULL && l->config.has_go_conductor == 0 && healthd_may_be_active(l->healthd)) {
         const struct msg_node_cmd stop = {.verb = NODE_CMD_STOP,
                                           .deadline_mono_ns = clock_mono_ns() + LAST_STOP_MS * MS_NS};
         LOG_INFO("stopping the sequencer because the supervisor has exited");

@@ -12,7 +12,7 @@ file(GLOB OC_FINDINGS_SOURCES CONFIGURE_DEPENDS fields/*.c report/*.c findings/*
 add_library(oc_findings STATIC ${OC_FINDINGS_SOURCES})
 target_link_libraries(oc_findings PUBLIC oc_shared PkgConfig::CJSON)
 
-file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c core/*.c status/*.c rpc/*.c methods/*.c metrics/*.c
+file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c core/*.c status/*.c rpc/*.c methods/*.c metrics/*.c shadow/*.c
      status_page/*.c)
 list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
 add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)

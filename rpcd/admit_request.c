@@ -1,6 +1,7 @@
 #include "rpcd/admit_request.h"
 
 #include "rpcd/access/web_origins.h"
+#include "rpcd/shadow/forward_to_go.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/clock.h"
 
@@ -10,6 +11,11 @@
 #include <unistd.h>
 
 static const struct caller NOBODY = {.access = 0};
+/* The Go op-conductor has no authentication, so its clients have no tokens. They keep working after a takeover, when a
+ * follower's op-node without a token would otherwise go unnoticed until a failover. Such a caller cannot operate this
+ * cluster. */
+static const struct caller CLIENT_OF_GO = {
+    .access = ACCESS_READ | ACCESS_NODE | ACCESS_BATCHER, .token_label = "no token", .has_only_go_methods = true};
 
 static struct caller refuse(struct rpcd *app, struct http_request *req, enum refusal refusal, const char *problem)
 {
@@ -77,6 +83,10 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
             "name to --rpc.allowed-origins, or start op-conductor with --rpc.jwt-secret");
     const struct caller caller = credentials_check(&app->credentials, http_request_header(req, "authorization"),
                                                    clock_wall_ms() / 1000, &problem);
+    if (caller.access == 0 && app->forwarder != NULL && forwarder_is_for_go(req)) {
+        app->status.shadow.tokenless_ms = clock_mono_ms();
+        return CLIENT_OF_GO;
+    }
     return caller.access != 0 ? caller : refuse(app, req, REFUSED_TOKEN, problem);
 }
 
@@ -88,5 +98,6 @@ unsigned admit_find_access(struct rpcd *app, const struct http_request *req)
         return ACCESS_ALL;
     if (origin != NULL && web_origins_allow(&app->origins, origin) == NULL)
         return 0;
-    return credentials_check(&app->credentials, token, clock_wall_ms() / 1000, &problem).access;
+    const unsigned access = credentials_check(&app->credentials, token, clock_wall_ms() / 1000, &problem).access;
+    return access == 0 && app->forwarder != NULL ? CLIENT_OF_GO.access : access;
 }

@@ -4,11 +4,18 @@
 #include "rpcd/http_servers.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/methods/serve_forwarded_call.h"
+#include "rpcd/shadow/go_conductor.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/proto/proto.h"
 
 #include <string.h>
+
+static void review_go(struct rpcd *app)
+{
+    if (app->go != NULL)
+        go_conductor_review(app->go);
+}
 
 static int on_consensus_message(void *ctx, struct chan_msg *msg)
 {
@@ -19,6 +26,10 @@ static int on_consensus_message(void *ctx, struct chan_msg *msg)
     case MSG_RING_OPEN:
         channels_confirm_consensus(app->channels);
         commits_wake(app->commits);
+        review_go(app);
+        return 0;
+    case MSG_SHADOW_CHANGED:
+        review_go(app);
         return 0;
     default:
         channels_handle_answer(app->channels, ROLE_CONSENSUS, msg);

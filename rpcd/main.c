@@ -9,7 +9,10 @@
 #include "rpcd/methods/methods.h"
 #include "rpcd/methods/read_payload.h"
 #include "rpcd/metrics/call_metrics.h"
+#include "rpcd/routes.h"
 #include "rpcd/rpc_tls.h"
+#include "rpcd/shadow/forward_to_go.h"
+#include "rpcd/shadow/go_conductor.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/curl/authorities.h"
@@ -40,6 +43,7 @@ static void enter_sandbox(const struct config_rpcd *config)
         needs.urls[0] = config->node_rpc;
         needs.urls[1] = config->execution_rpc;
     }
+    needs.urls[2] = config->go_rpc;
     authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
     sandbox_enter(&needs);
 }
@@ -61,6 +65,13 @@ static int build(struct rpcd *app)
                                                                       .connect_timeout_ms = PROXY_CONNECT_TIMEOUT_MS});
     if (app->client == NULL)
         return -1;
+    if (app->config.go_rpc[0] != '\0') {
+        app->status.shadow.is_configured = true;
+        app->go = go_conductor_new(app);
+        app->forwarder = forwarder_new(app, routes_on_rpc);
+        if (app->go == NULL || app->forwarder == NULL)
+            return -1;
+    }
     rpc_tls_start(app);
     app->rpc = (struct rpc_service){.app = app,
                                     .client_queue = &app->client_queue,

@@ -20,6 +20,8 @@ void probes_serve_leader(const struct status *s, struct http_request *req)
     uint64_t term = status_leading_term(s, 0);
     if (term != 0)
         answer(req, true, term == STATUS_OVERRIDDEN ? "leader by override\n" : "leader\n");
+    else if (status_read_shadow(s).mode != SHADOW_OFF)
+        answer(req, false, "not the leader: the Go op-conductor is in charge\n");
     else
         answer(req, false, status_answers_leader(s) ? "not the leader: its lease has ended\n" : "not the leader\n");
 }

@@ -5,6 +5,8 @@
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/metrics/call_metrics.h"
 #include "rpcd/probes.h"
+#include "rpcd/shadow/forward_to_go.h"
+#include "rpcd/shadow/go_conductor.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/log.h"
 
@@ -47,7 +49,7 @@ static void serve_root(struct rpcd *app, struct http_request *req, const struct 
         http_respond_text(req, 405, "method not allowed\n");
     else if (!is_json_type(http_request_header(req, "content-type")))
         refuse_content_type(app, req, caller);
-    else
+    else if (app->forwarder == NULL || !forwarder_take(app->forwarder, req))
         rpc_serve(&app->rpc, req, caller);
 }
 
@@ -63,10 +65,10 @@ static void serve_version(const struct rpcd *app, struct http_request *req)
 static void serve_commit(struct rpcd *app, struct http_request *req, unsigned access)
 {
     struct jsonrpc_error error;
-    if (rpc_is_allowed(&app->rpc, req, access, METHOD_COMMIT, &error))
-        commit_binary(app, req);
-    else
+    if (!rpc_is_allowed(&app->rpc, req, access, METHOD_COMMIT, &error))
         http_respond_text(req, 403, error.message);
+    else if (app->forwarder == NULL || !forwarder_take(app->forwarder, req))
+        commit_binary(app, req);
 }
 
 static bool is_healthz(const char *path)
@@ -82,6 +84,8 @@ static void serve(void *ctx)
     struct caller caller;
     if (http_request_is_disconnected(req))
         http_respond_abort(req);
+    else if (http_request_header(req, SHADOW_HEADER_NAME) != NULL)
+        http_respond_text(req, 403, "--shadow.go-rpc must name a Go op-conductor, and this is none\n");
     else if (is_healthz(path)) /* /healthz, /leader and /ready are for load balancers, and need no token. */
         serve_version(app, req);
     else if (strcmp(path, "/leader") == 0)

@@ -238,6 +238,7 @@ static void validate(struct core *core, struct commits *commits, const struct bl
         .is_idle = commits->is_idle,
     };
     memcpy(in.parent_hash, payload->header.parent_hash, HASH_SIZE);
+    in.shadow = (enum shadow_mode)shadow_find_state(core, commits->shadow, &in.go_number).mode;
     leader_view_build(core, &leader);
     in.is_halted = leader.is_halted;
     validate_payload(&in, verdict);

@@ -23,6 +23,7 @@
 
 #include "consensus/core/log_wait.h"
 #include "consensus/rules/validate_payload.h"
+#include "consensus/shadow/switch_control.h"
 #include "shared/ipc/chan.h"
 #include "shared/ipc/ring.h"
 #include "shared/proto/status_report.h"
@@ -47,6 +48,7 @@ struct commits {
     /* The pending requests to close the flashblocks relay just before the next commit is acknowledged, because that
      * block is the last before a planned change of leader. */
     struct last_blocks *last_blocks;
+    const struct shadow *shadow; /* Says whether the Go op-conductor is in charge. */
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct granted_permit permit;

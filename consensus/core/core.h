@@ -69,6 +69,9 @@ bool core_has_blocks(const struct core *core);
 /* Returns the feature level that the cluster may use (level.h): the lowest that a member announces, or the level of the
  * entries already applied if that is higher. */
 unsigned core_level(const struct core *core);
+/* Returns the newest orders in the log, committed or not. If they are not applied yet, the result points to
+ * ret_scratch. */
+const struct orders *core_find_newest_orders(const struct core *core, struct orders *ret_scratch);
 /* Gets the name of the member with this Raft ID, or "" if there is none. */
 void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE]);
 /* Returns 0 if this node leads, OC_ETRANSFER if it leads but is transferring leadership, or OC_ENOTLEADER. */
@@ -77,8 +80,10 @@ int core_check_leader(const struct core *core);
 /* ---- actions ---- */
 
 /* Writes the proposal into the entry, with this node as the proposer, and appends the entry to the log, which owns it
- * on success. Returns the result of driver_propose, or OC_EVERSION if the proposal needs a higher feature level. */
+ * on success. Returns the result of driver_propose, OC_EVERSION if the proposal needs a higher feature level, or
+ * OC_ECONFLICT if it concerns the head while the chain is left to the Go op-conductor. */
 int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_t *ret_index, uint64_t *ret_term);
+int core_propose_orders(struct core *core, const struct orders *orders, uint64_t *ret_index, uint64_t *ret_term);
 /* These two functions queue a message, or drop it if the channel is full or closed. `fd` is a descriptor to attach,
  * which the caller keeps, or -1. */
 void core_send_supervisor(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);

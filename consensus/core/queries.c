@@ -42,6 +42,17 @@ unsigned core_level(const struct core *core)
     return used > LEVEL_COMMON && used > announced ? used : announced;
 }
 
+const struct orders *core_find_newest_orders(const struct core *core, struct orders *ret_scratch)
+{
+    const struct driver_view view = core_view(core);
+    for (uint64_t i = view.last_index; i > view.applied_index; i--) {
+        struct entry *e = driver_entry_at(core->driver, i);
+        if (e != NULL && proposal_read_orders(e, ret_scratch))
+            return ret_scratch;
+    }
+    return state_orders(core->state);
+}
+
 void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE])
 {
     const struct member *m = identity_find_id(core_membership(core), id);

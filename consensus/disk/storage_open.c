@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define GO_LOG_FILE "raft-log.db"
+
 int storage_report(const struct storage *s, int rc, const char *format, ...)
 {
     va_list args;
@@ -112,6 +114,12 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
 {
     int rc = identity_file_read(&s->identity, s->dir_fd);
     if (rc == -ENOENT) {
+        if (faccessat(s->dir_fd, GO_LOG_FILE, F_OK, 0) == 0)
+            return storage_report(s, OC_ECONFLICT,
+                                  "%s is the storage of the Go op-conductor, whose cluster this conductor cannot join. "
+                                  "Keep these files, because that cluster needs them for its quorum, and follow "
+                                  "docs/migrate.md",
+                                  s->dir);
         if (has_data || foreign[0] != 0)
             return storage_report(s, OC_ECONFLICT,
                                   "%s contains files of another program (%s): move them away, or set "

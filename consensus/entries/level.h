@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#define LEVEL_HIGHEST 5
+#define LEVEL_HIGHEST 6
 /* Every release that can share a cluster with this release supports this level. Do not raise it along with
  * LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
@@ -25,6 +25,9 @@
 #define LEVEL_VOTER_SWAP 5
 /* From this level on, a block may be a payload record of version 2, which holds unknown fields of any size. */
 #define LEVEL_RECORD_V2 5
+/* From this level on, the orders may record whether the Go op-conductor is in charge. Only a cluster that uses shadow
+ * mode stores an entry of this level. */
+#define LEVEL_SHADOW 6
 
 /* Returns the level that this server announces. `max_level` is --raft.max-level, or 0 if that flag is not set. */
 static inline unsigned level_announce(uint64_t max_level)

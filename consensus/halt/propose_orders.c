@@ -9,32 +9,8 @@
 #include "shared/base/time_limits.h"
 #include "shared/proto/reason_codes.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-/* Returns the newest orders in the log, committed or not. If they are not applied yet, the result points to
- * ret_scratch. */
-static const struct orders *find_newest(const struct core *core, struct orders *ret_scratch)
-{
-    const struct driver_view view = core_view(core);
-    for (uint64_t i = view.last_index; i > view.applied_index; i--) {
-        struct entry *e = driver_entry_at(core->driver, i);
-        if (e != NULL && proposal_read_orders(e, ret_scratch))
-            return ret_scratch;
-    }
-    return state_orders(core->state);
-}
-
-static int propose(struct core *core, const struct orders *orders, uint64_t *ret_index, uint64_t *ret_term)
-{
-    struct proposal p = {.kind = PROPOSAL_ORDERS};
-    struct entry *e = proposal_entry_new_orders(orders);
-    int rc = e != NULL ? core_propose(core, e, &p, ret_index, ret_term) : -ENOMEM;
-    if (rc != 0)
-        entry_unref(e);
-    return rc;
-}
 
 static int check_ready_leader(const struct core *core)
 {
@@ -50,15 +26,15 @@ static bool get_recent_report(const struct core *core, const struct member *m, s
 
 /* ---- operator commands ---- */
 
-static void explain_level(const struct core *core, char ret_text[TEXT_SIZE])
+static void explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE])
 {
     const struct membership *all = core_membership(core);
     const struct member *m = all->members;
     char name[SERVER_ID_SIZE];
-    while (m + 1 < all->members + all->count && peers_announced_level(core->peers, m->id) >= LEVEL_ORDERS)
+    while (m + 1 < all->members + all->count && peers_announced_level(core->peers, m->id) >= level)
         m++;
     core_server_name(core, m->id, name);
-    snprintf(ret_text, TEXT_SIZE, "this needs level %d on every member, and %.64s %s", LEVEL_ORDERS, name,
+    snprintf(ret_text, TEXT_SIZE, "this needs level %d on every member, and %.64s %s", level, name,
              peers_announced_level(core->peers, m->id) == 0
                  ? "has not connected yet: start it, or remove it"
                  : "has a lower one: upgrade it, or remove its --raft.max-level");
@@ -94,11 +70,31 @@ static void free_drain_slot(const struct core *core, struct orders *orders)
         memset(former, 0, SERVER_ID_SIZE);
 }
 
+/* Returns whether a halt would have no effect on the chain. During a hand-back it still has one, and cancels it. */
+static bool is_go_in_charge(const struct core *core, const struct shadow *shadow)
+{
+    return shadow_find_state(core, shadow, NULL).mode != SHADOW_OFF &&
+           core_find_newest_orders(core, &(struct orders){0})->control.phase != CONTROL_HANDING_BACK;
+}
+
+static enum order_effect change_orders(const struct core *core, struct shadow *shadow,
+                                       const struct order_command *command, struct orders *orders,
+                                       const char **ret_problem)
+{
+    if (command->verb == ORDER_VERB_TAKE_OVER || command->verb == ORDER_VERB_HAND_BACK)
+        return shadow_begin_switch(core, shadow, command, orders, ret_problem);
+    if (command->verb == ORDER_VERB_HALT && is_go_in_charge(core, shadow)) {
+        *ret_problem = SHADOW_HALT_TEXT;
+        return ORDER_INVALID;
+    }
+    return orders_apply(orders, command, clock_wall_ms());
+}
+
 /* Applies an operator's command to `orders`, and proposes the result. Even a command that changes nothing cannot be
  * answered immediately: the entry that already made the change may be uncommitted, and this node may no longer be the
  * leader. For such a command, a Raft barrier is proposed, and the reply waits for it. */
-static int apply_command(struct core *core, const struct msg_order *m, struct orders *orders, struct log_wait *w,
-                         char ret_text[TEXT_SIZE])
+static int apply_command(struct core *core, struct shadow *shadow, const struct msg_order *m, struct orders *orders,
+                         struct log_wait *w, char ret_text[TEXT_SIZE])
 {
     const struct order_command *command = &m->order;
     const bool is_drain = command->verb == ORDER_VERB_DRAIN;
@@ -112,19 +108,22 @@ static int apply_command(struct core *core, const struct msg_order *m, struct or
     }
     if (is_drain)
         free_drain_slot(core, orders);
-    const enum order_effect effect = orders_apply(orders, command, clock_wall_ms());
+    const char *problem = "";
+    const enum order_effect effect = change_orders(core, shadow, command, orders, &problem);
     if (effect == ORDER_REDUNDANT)
         return driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
-    if (effect != ORDER_APPLIED)
-        return OC_ERANGE;
+    if (effect != ORDER_APPLIED) {
+        snprintf(ret_text, TEXT_SIZE, "%s", problem);
+        return problem[0] != '\0' ? OC_ECONFLICT : OC_ERANGE;
+    }
     if (is_drain && m->is_forced == 0 && !has_voter_that_may_sequence(core, orders)) {
         snprintf(ret_text, TEXT_SIZE,
                  "no voter would be left that may sequence: undrain another one first, or force it");
         return OC_ECONFLICT;
     }
-    int rc = propose(core, orders, &w->index, &w->term);
+    int rc = core_propose_orders(core, orders, &w->index, &w->term);
     if (rc == OC_EVERSION)
-        explain_level(core, ret_text);
+        explain_level(core, orders_have_control(orders) ? LEVEL_SHADOW : LEVEL_ORDERS, ret_text);
     return rc;
 }
 
@@ -141,7 +140,7 @@ static void finish(struct core *core, struct log_wait *w, int rc)
 void orders_request(struct core *core, struct halt_state *halts, const struct chan_msg *msg)
 {
     struct msg_order m = *(const struct msg_order *)msg->body;
-    struct orders scratch, orders = *find_newest(core, &scratch);
+    struct orders scratch, orders = *core_find_newest_orders(core, &scratch);
     struct log_wait *w = halts->waits;
     char text[TEXT_SIZE] = "";
     m.order.by[sizeof m.order.by - 1] = m.order.text[sizeof m.order.text - 1] = '\0';
@@ -150,7 +149,7 @@ void orders_request(struct core *core, struct halt_state *halts, const struct ch
     int rc = w < halts->waits + ORDERS_IN_FLIGHT_MAX ? check_ready_leader(core) : OC_EFULL;
     if (rc == 0) {
         *w = (struct log_wait){.request_id = msg->request_id, .deadline_ns = m.deadline_mono_ns, .done = finish};
-        rc = apply_command(core, &m, &orders, w, text);
+        rc = apply_command(core, halts->shadow, &m, &orders, w, text);
     }
     if (rc == 0)
         log_wait_start(core, w);
@@ -243,9 +242,10 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
         halt_by_pausing_observe(&c, &halts->pauses);
         return;
     }
-    struct orders orders = *find_newest(core, &scratch);
+    struct orders orders = *core_find_newest_orders(core, &scratch);
     const struct halt_decision decision = halt_by_pausing_decide(&c, &orders.halt, &halts->pauses);
-    if (core_level(core) < LEVEL_ORDERS)
+    /* Pausing a shadowing cluster halts nothing, even if Go happens to stop the sequencer afterwards. */
+    if (core_level(core) < LEVEL_ORDERS || shadow_find_state(core, halts->shadow, NULL).mode != SHADOW_OFF)
         return;
     bool has_changed;
     if (decision.verb != ORDER_VERB_NOOP)
@@ -253,7 +253,7 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
     else
         has_changed = prepare_first_orders(core, &orders);
     if (has_changed)
-        (void)propose(core, &orders, &index, &term);
+        (void)core_propose_orders(core, &orders, &index, &term);
 }
 
 /* ---- publishing ---- */
@@ -264,7 +264,7 @@ struct halt orders_find_published_halt(const struct core *core)
     /* After a restart, no entry is applied until a leader announces the commit index. Until this node has applied the
      * log that it started with, the halt is therefore read from the unapplied entries. */
     const bool is_behind = core_view(core).applied_index < core->startup_last_index;
-    const struct orders *known = is_behind ? find_newest(core, &scratch) : state_orders(core->state);
+    const struct orders *known = is_behind ? core_find_newest_orders(core, &scratch) : state_orders(core->state);
     return known->halt.kind != HALT_PREPARED ? known->halt : (struct halt){0};
 }
 
@@ -276,6 +276,10 @@ void orders_report_applied(struct core *core, enum halt_kind before)
         [ORDER_VERB_END_HALT] = "The halt has ended",
         [ORDER_VERB_DRAIN] = "A member is drained",
         [ORDER_VERB_UNDRAIN] = "A member is no longer drained",
+        [ORDER_VERB_TAKE_OVER] = "A takeover from the Go op-conductor begins",
+        [ORDER_VERB_HAND_BACK] = "A hand-back to the Go op-conductor begins",
+        [ORDER_VERB_IN_CHARGE] = "This cluster is in charge instead of the Go op-conductor",
+        [ORDER_VERB_GO_IN_CHARGE] = "The Go op-conductor is in charge, and this cluster shadows it",
     };
     const struct order_command *command = &state_orders(core->state)->last;
     if (texts[command->verb] == NULL || (command->verb == ORDER_VERB_END_HALT && before == HALT_PREPARED))

@@ -2,8 +2,8 @@
  * leader. Each entry holds the complete orders, so a change is a modified copy of the newest entry in the log, even if
  * that entry is not committed yet. Changes have two sources:
  *
- * - An operator's halt, resume, drain or undrain command. The reply waits until the entry is committed and applied.
- *   Commits are rejected as soon as a halt is in the leader's log, so no block can follow the halt entry.
+ * - An operator's halt, resume, drain, undrain, takeover or hand-back. The reply waits until the entry is committed and
+ *   applied. Commits are rejected as soon as a halt is in the leader's log, so no block can follow the halt entry.
  * - The members' status reports, which show a halt by pausing and its end. Those rules are in rules/. The leader
  *   applies them after each status report of its own supervisor, and in every loop iteration while it is paused.
  *
@@ -14,6 +14,7 @@
 
 #include "consensus/core/log_wait.h"
 #include "consensus/rules/halt_by_pausing.h"
+#include "consensus/shadow/switch_control.h"
 #include "consensus/state/orders.h"
 #include "shared/ipc/chan.h"
 
@@ -22,6 +23,7 @@
 struct core;
 
 struct halt_state {
+    struct shadow *shadow;                       /* Owned by shadow/, which decides on a takeover or hand-back. */
     struct log_wait waits[ORDERS_IN_FLIGHT_MAX]; /* The operator commands that await their reply. */
     struct pause_history pauses;
 };

@@ -143,7 +143,7 @@ static int run(struct force *f, enum offline_mode mode)
         f->identity->name,
         state_orders(f->log.state)->halt.kind != HALT_NONE
             ? "The halt stays in force. conductorctl resume would end it: run that only when the chain may continue."
-            : "When op-node has the newest blocks, run conductorctl resume.");
+            : "When op-node has the newest blocks, run conductorctl unpause.");
     return EXIT_DONE;
 }
 

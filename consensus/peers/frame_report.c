@@ -149,6 +149,20 @@ static void incident_fields(struct layout *l, struct incident_report *r)
     u32(l, &r->transfer.detail);
 }
 
+static void shadow_fields(struct layout *l, struct shadow_report *r)
+{
+    u32(l, &r->go_state);
+    u32(l, &r->go_leads);
+    u32(l, &r->go_members);
+    u32(l, &r->was_unpaused);
+    u64(l, &r->done_step);
+    u64(l, &r->failed_step);
+    u64(l, &r->read_total);
+    u64(l, &r->unreadable_total);
+    u64(l, &r->last_number);
+    u64(l, &r->is_last_unreadable);
+}
+
 void frame_write_report(struct layout *l, const struct frame_report *report)
 {
     struct frame_report r = *report;
@@ -167,6 +181,7 @@ void frame_write_report(struct layout *l, const struct frame_report *report)
     branch_fields(l, &r.report.branch);
     attempt_fields(l, &r.report.attempt);
     incident_fields(l, &r.report.incident);
+    shadow_fields(l, &r.report.shadow);
 }
 
 static void replace_unknown_values(struct msg_status_report *r)
@@ -181,6 +196,8 @@ static void replace_unknown_values(struct msg_status_report *r)
         r->attempt = (struct attempt_report){0};
     if (r->facts.endpoint_state >= L1_ENDPOINT_COUNT)
         r->facts.endpoint_state = L1_ENDPOINT_UNREACHABLE;
+    if (r->shadow.go_state >= GO_STATE_COUNT)
+        r->shadow.go_state = GO_UNREACHABLE;
     if (r->reason >= READY_REASON_COUNT)
         r->reason = READY_UNKNOWN;
 }
@@ -229,6 +246,9 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.incident;
     if (len >= end)
         incident_fields(&l, &ret->report.incident);
+    end += sizeof ret->report.shadow;
+    if (len >= end)
+        shadow_fields(&l, &ret->report.shadow);
     replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
     if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)

@@ -297,6 +297,14 @@ void peers_set_status_report(struct peers *p, const struct msg_status_report *re
         p->next_report_ms = p->report_ms;
 }
 
+void peers_set_shadow_report(struct peers *p, const struct shadow_report *report)
+{
+    if (memcmp(&p->report.report.shadow, report, sizeof *report) == 0)
+        return;
+    p->report.report.shadow = *report;
+    p->next_report_ms = clock_mono_ms();
+}
+
 bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_report,
                              uint64_t *ret_age_ms)
 {

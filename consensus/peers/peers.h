@@ -102,6 +102,8 @@ void peers_tick(struct peers *p, uint64_t now_ms);
 uint64_t peers_deadline_ms(const struct peers *p);
 
 void peers_set_status_report(struct peers *p, const struct msg_status_report *report);
+/* Replaces one part of this node's status report and sends the report now. The report does not count as newer. */
+void peers_set_shadow_report(struct peers *p, const struct shadow_report *report);
 /* Gets a member's newest status report and its age. Returns false if the member has sent none. */
 bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_report,
                              uint64_t *ret_age_ms);

@@ -123,6 +123,12 @@ static void validate_extension(const struct payload_input *in, struct payload_ve
         propose(in, v, PAYLOAD_EXTEND);
 }
 
+static bool is_own_head(const struct payload_input *in)
+{
+    const struct member_report *self = member_reports_self(in->members);
+    return self != NULL && hash_is_known(self->head.hash) && block_id_equal(&self->head, &in->block);
+}
+
 /* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, its
  * last report is used. An initial member that has never started has no report, and is ignored only for block 1, which
  * begins a new chain. */
@@ -139,7 +145,8 @@ static void validate_first_block(const struct payload_input *in, struct payload_
                    "conductorctl adopt-head");
             return;
         }
-        if (m->head.number > 0 && in->block.number <= m->head.number) {
+        const bool has_same_head = is_own_head(in) && block_id_equal(&m->head, &in->block);
+        if (m->head.number > 0 && in->block.number <= m->head.number && !has_same_head) {
             reject(v, PAYLOAD_REJECT, OC_ECONFLICT,
                    "there is no unsafe head yet, and payload %" PRIu64 " is not above the head of a member, %" PRIu64,
                    in->block.number, m->head.number);
@@ -164,6 +171,11 @@ static void reject_gap(const struct payload_input *in, struct payload_verdict *v
                in->block.number, head->number);
 }
 
+static bool needs_resume(const struct payload_input *in)
+{
+    return in->is_new_cluster && !is_permitted(in) && in->shadow != SHADOW_FIRST_BLOCK && !is_own_head(in);
+}
+
 void validate_payload(const struct payload_input *in, struct payload_verdict *v)
 {
     const struct block_id *head = pending_chain_head(in->chain);
@@ -176,10 +188,14 @@ void validate_payload(const struct payload_input *in, struct payload_verdict *v)
         reject(v, PAYLOAD_RETRY, OC_ENOTLEADER, "%s", err_text(OC_ENOTLEADER));
     else if (in->is_halted && !is_duplicate)
         reject(v, PAYLOAD_REJECT, OC_EHALTED, "%s: see conductorctl status", err_text(OC_EHALTED));
-    else if (in->is_new_cluster && !is_permitted(in))
+    else if (!shadow_accepts_commits(in->shadow))
+        reject(v, PAYLOAD_REJECT, OC_ECONFLICT, "the Go op-conductor is in charge: see conductorctl status");
+    else if (in->shadow == SHADOW_FIRST_BLOCK && in->block.number <= in->go_number)
+        reject(v, PAYLOAD_REJECT, OC_ECONFLICT, "Go has acknowledged block %" PRIu64 " to another op-node",
+               in->go_number);
+    else if (needs_resume(in))
         reject(v, PAYLOAD_RETRY, OC_ENOTYET,
-               "this cluster is new, and its op-node may sequence for another one. If not, and conductorctl "
-               "status shows no halt, use conductorctl resume");
+               "this cluster is new, and its op-node may sequence for another one. If not, use conductorctl unpause");
     else if (was_discarded_by_evidence(in, &in->block) && !may_replace(in))
         reject(v, PAYLOAD_REJECT, OC_ECONFLICT, "payload %" PRIu64 " was discarded", in->block.number);
     else if (head == NULL)

@@ -21,11 +21,16 @@
  * Committing a discarded block again needs such a permit too, unless the rewind's reason was REWIND_OPERATOR.
  *
  * Before these rules, a payload is rejected if leader_ready is not set, during a leadership transfer, during an ordered
- * halt (except for a duplicate), or if the cluster is new and there is no permit. A halt by pausing rejects nothing.
+ * halt (except for a duplicate), while the Go op-conductor is in charge, or if the cluster is new and there is no
+ * permit. A halt by pausing rejects nothing.
  *
  * The first block of a cluster must lie above every member's unsafe head, so that it cannot displace blocks that those
  * op-nodes received before the cluster existed. It is rejected until all members have reported their heads. Members on
  * another chain are ignored, and for block 1 so are initial members that have never started.
+ *
+ * As an exception, the first block may be the one that this node's op-node already has as its head, if no member is
+ * higher. Operators of the Go op-conductor commit that block by hand to give a new cluster its head. It needs no
+ * permit, because no sequencer submits a block that it has already inserted.
  */
 #ifndef OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
 #define OC_CONSENSUS_RULES_VALIDATE_PAYLOAD_H
@@ -33,6 +38,7 @@
 #include "consensus/rules/member_reports.h"
 #include "consensus/state/acknowledgements.h"
 #include "consensus/state/pending_chain.h"
+#include "shared/proto/shadow.h"
 
 struct granted_permit {
     bool granted;
@@ -47,6 +53,8 @@ struct payload_input {
     bool transferring;
     bool is_halted;      /* The log has an operator's `halt` (HALT_ORDERED). */
     bool is_new_cluster; /* The cluster is new, and no operator has resumed it or this node. */
+    enum shadow_mode shadow;
+    uint64_t go_number; /* In a takeover, the highest block that Go may have acknowledged to another op-node. */
     const struct pending_chain *chain;
     const struct acknowledgements *acknowledgements;
     const struct member_reports *members;

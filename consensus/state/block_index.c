@@ -440,9 +440,17 @@ void block_index_apply(struct block_index *index, uint64_t log_index, const stru
         index->level = LEVEL_SAFE_MARKS;
     if (p->kind == PROPOSAL_SET_CHAIN_ID)
         index->id = p->chain;
-    else if (p->kind != PROPOSAL_ORDERS)
+    else if (!proposal_is_orders(p->kind))
         move_head(index, log_index, p);
     block_index_raise_marks(index, p->marks);
+}
+
+void block_index_drop_blocks(struct block_index *index)
+{
+    index->hashes.count = index->epochs.count = index->discarded.count = index->adopted_ranges.count = 0;
+    index->head = (struct block_id){0};
+    index->marks = (struct safe_marks){0};
+    memset(index->quarantines, 0, sizeof index->quarantines);
 }
 
 void block_index_prune_below(struct block_index *index, uint64_t number)

@@ -49,6 +49,8 @@ void block_index_free(struct block_index *index); /* Accepts NULL. */
  * halt or drain (PROPOSAL_ORDERS) changes nothing in the index but its feature level. This function cannot fail: if
  * memory runs out, it drops the oldest blocks. */
 void block_index_apply(struct block_index *index, uint64_t log_index, const struct proposal *p);
+/* Forgets everything but the chain ID and the feature level. */
+void block_index_drop_blocks(struct block_index *index);
 /* Raises the safe and finalized marks to `marks`, and then caps them at the head. Only a rewind can therefore lower a
  * mark. From feature level 5 on, log entries carry the marks. Below that level, each member derives the marks from
  * status reports, and loses them at a restart. */

@@ -3,7 +3,7 @@
 #include <endian.h>
 #include <string.h>
 
-_Static_assert(sizeof(struct orders) == 2984, "layout of the orders");
+_Static_assert(offsetof(struct orders, control) == 2984 && sizeof(struct control) == 152, "layout of the orders");
 
 /* Returns the slot of `name` among the drained members, or CLUSTER_SERVERS_MAX if there is none. */
 static unsigned find_drained_slot(const struct orders *o, const char *name)
@@ -92,6 +92,23 @@ enum order_effect orders_apply(struct orders *o, const struct order_command *ord
     return effect;
 }
 
+void orders_enter_phase(struct orders *o, enum control_phase phase, const struct order_command *command)
+{
+    o->serial++;
+    o->last = *command;
+    o->control = (struct control){.phase = phase, .serial = o->serial, .go_number = o->control.go_number};
+}
+
+bool orders_set_paused_go(struct orders *o, const uint64_t ids[CLUSTER_SERVERS_MAX])
+{
+    if (memcmp(o->control.paused_go_ids, ids, sizeof o->control.paused_go_ids) == 0)
+        return false;
+    memcpy(o->control.paused_go_ids, ids, sizeof o->control.paused_go_ids);
+    o->serial++;
+    o->last = (struct order_command){.verb = ORDER_VERB_NOOP};
+    return true;
+}
+
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name)
 {
     struct halt_drain_state state = {
@@ -110,15 +127,25 @@ static void convert_byte_order(struct orders *o)
     o->halt.serial = htole64(o->halt.serial);
     o->halt.wall_ms = htole64(o->halt.wall_ms);
     o->last.verb = htole64(o->last.verb);
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+    o->control.phase = htole64(o->control.phase);
+    o->control.serial = htole64(o->control.serial);
+    o->control.go_number = htole64(o->control.go_number);
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++) {
         o->unresumed_ids[i] = htole64(o->unresumed_ids[i]);
+        o->control.paused_go_ids[i] = htole64(o->control.paused_go_ids[i]);
+    }
+}
+
+size_t orders_bytes(bool has_control)
+{
+    return has_control ? sizeof(struct orders) : offsetof(struct orders, control);
 }
 
 void orders_write(const struct orders *o, uint8_t *to)
 {
     struct orders stored = *o;
     convert_byte_order(&stored);
-    memcpy(to, &stored, sizeof stored);
+    memcpy(to, &stored, orders_bytes(orders_have_control(o)));
 }
 
 #define IS_TERMINATED(text) ((text)[sizeof(text) - 1] == '\0')
@@ -137,10 +164,19 @@ static bool is_valid_command(const struct order_command *command)
     return command->verb < ORDER_VERB_COUNT && IS_TERMINATED(command->by) && IS_TERMINATED(command->text);
 }
 
-bool orders_read(const uint8_t *from, struct orders *ret)
+static bool is_valid_control(const struct control *control, uint64_t orders_serial)
 {
-    memcpy(ret, from, sizeof *ret);
+    return control->phase != CONTROL_UNSET && control->phase < CONTROL_PHASE_COUNT && control->serial != 0 &&
+           control->serial <= orders_serial;
+}
+
+bool orders_read(const uint8_t *from, bool has_control, struct orders *ret)
+{
+    ret->control = (struct control){0};
+    memcpy(ret, from, orders_bytes(has_control));
     convert_byte_order(ret);
+    if (has_control ? !is_valid_control(&ret->control, ret->serial) : ret->last.verb >= ORDER_VERB_TAKE_OVER)
+        return false;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
         if (!IS_TERMINATED(ret->drained[i]))
             return false;

@@ -1,5 +1,5 @@
-/* The orders of a cluster: its halt state and its drained members. Every orders entry in the log holds the complete
- * state, so a snapshot needs only the newest such entry. */
+/* The orders of a cluster: its halt state, its drained members, and whether the Go op-conductor is in charge. Every
+ * orders entry in the log holds the complete state, so a snapshot needs only the newest such entry. */
 #ifndef OC_CONSENSUS_STATE_ORDERS_H
 #define OC_CONSENSUS_STATE_ORDERS_H
 
@@ -8,7 +8,26 @@
 #include "shared/proto/orders.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
+
+/* The phases of shadow mode (rules/shadow_switch.h). The values are stored, so they must not change. */
+enum control_phase {
+    CONTROL_UNSET,
+    CONTROL_GO,
+    CONTROL_TAKING_OVER,
+    CONTROL_OWN,
+    CONTROL_HANDING_BACK,
+    CONTROL_PHASE_COUNT
+};
+
+struct control {
+    uint64_t phase;     /* An enum control_phase. With CONTROL_UNSET, the whole struct is zero and is not stored. */
+    uint64_t serial;    /* The serial number of the orders entry that began the phase. */
+    uint64_t go_number; /* The highest block that the Go cluster may have in its log. */
+    /* After a hand-back, the Raft IDs of the members that have yet to resume their Go conductor, followed by zeros. */
+    uint64_t paused_go_ids[CLUSTER_SERVERS_MAX];
+};
 
 struct orders {
     uint64_t serial; /* The number of orders entries so far. */
@@ -19,18 +38,28 @@ struct orders {
      * gets a new Raft ID, but keeps its name. */
     char drained[CLUSTER_SERVERS_MAX][SERVER_ID_SIZE];
     struct order_command last; /* The command that produced this state. */
+    struct control control;
 };
 
 enum order_effect { ORDER_APPLIED, ORDER_REDUNDANT, ORDER_INVALID };
 
 /* Applies a command to `o`, which changes only if the result is ORDER_APPLIED. */
 enum order_effect orders_apply(struct orders *o, const struct order_command *order, uint64_t wall_ms);
+void orders_enter_phase(struct orders *o, enum control_phase phase, const struct order_command *command);
+/* Replaces control.paused_go_ids, and returns whether that has changed the orders. */
+bool orders_set_paused_go(struct orders *o, const uint64_t ids[CLUSTER_SERVERS_MAX]);
 bool orders_is_drained(const struct orders *o, const char *name);
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name);
 
+/* Returns the size of encoded orders. Those with `control` need LEVEL_SHADOW. */
+size_t orders_bytes(bool has_control);
+static inline bool orders_have_control(const struct orders *o)
+{
+    return o->control.phase != CONTROL_UNSET;
+}
 /* Encodes the orders for a log entry. The layout is that of the struct, with little-endian integers. */
 void orders_write(const struct orders *o, uint8_t *to);
 /* Decodes the orders, and returns false if they are invalid. The bytes may come from another member. */
-bool orders_read(const uint8_t *from, struct orders *ret);
+bool orders_read(const uint8_t *from, bool has_control, struct orders *ret);
 
 #endif

@@ -45,6 +45,8 @@ unsigned proposal_kind_level(enum proposal_kind kind)
         return LEVEL_RETAINED_PAYLOADS;
     case PROPOSAL_ORDERS:
         return LEVEL_ORDERS;
+    case PROPOSAL_SHADOW_ORDERS:
+        return LEVEL_SHADOW;
     }
     return UINT_MAX;
 }
@@ -71,7 +73,7 @@ struct entry *proposal_entry_new_bare(enum proposal_kind kind)
 
 struct entry *proposal_entry_new_orders(const struct orders *orders)
 {
-    struct entry *e = proposal_entry_new(sizeof *orders);
+    struct entry *e = proposal_entry_new(orders_bytes(orders_have_control(orders)));
     if (e != NULL)
         orders_write(orders, proposal_entry_record(e));
     return e;
@@ -184,8 +186,9 @@ static bool is_consistent(const struct proposal *p)
     case PROPOSAL_SET_CHAIN_ID:
         return p->record_len == body_len(p->kind) && p->expected_valid && block_id_equal(&p->block, &p->expected);
     case PROPOSAL_ORDERS:
-        return p->record_len == sizeof(struct orders) && !p->expected_valid && !p->has_marks &&
-               block_id_equal(&p->block, &p->expected);
+    case PROPOSAL_SHADOW_ORDERS:
+        return p->record_len == orders_bytes(p->kind == PROPOSAL_SHADOW_ORDERS) && !p->expected_valid &&
+               !p->has_marks && block_id_equal(&p->block, &p->expected);
     default:
         return false;
     }
@@ -214,7 +217,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     h.version = le16toh(h.version);
     if (le32toh(h.magic) != PROPOSAL_MAGIC)
         return OC_ECORRUPT;
-    if (h.version > PROPOSAL_VERSION || (h.version != 0 && h.kind > PROPOSAL_ORDERS))
+    if (h.version > PROPOSAL_VERSION || (h.version != 0 && h.kind > PROPOSAL_KIND_HIGHEST))
         return OC_EVERSION;
     struct proposal p = {.kind = (enum proposal_kind)h.kind,
                          .expected_valid = (h.flags & FLAG_EXPECTED_VALID) != 0,
@@ -232,9 +235,9 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     memcpy(body_of(&p), data + sizeof h, body_len(p.kind));
     convert_body(&p);
     p.record_len -= body_len(p.kind);
-    if (p.kind == PROPOSAL_ORDERS) {
+    if (proposal_is_orders(p.kind)) {
         struct orders orders;
-        if (!orders_read(data + sizeof h, &orders))
+        if (!orders_read(data + sizeof h, p.kind == PROPOSAL_SHADOW_ORDERS, &orders))
             return OC_ECORRUPT;
         p.record_len = 0;
     }
@@ -269,7 +272,7 @@ static struct header peek_header(struct entry *e)
     if (entry_type(e) == ENTRY_COMMAND && entry_len(e) >= sizeof h)
         memcpy(&h, entry_payload(e), sizeof h);
     bool is_known = le32toh(h.magic) == PROPOSAL_MAGIC && h.version != 0 && le16toh(h.version) <= PROPOSAL_VERSION;
-    return is_known && h.kind <= PROPOSAL_ORDERS ? h : (struct header){0};
+    return is_known && h.kind <= PROPOSAL_KIND_HIGHEST ? h : (struct header){0};
 }
 
 static bool has_record_v2(struct entry *e, const struct header *h)
@@ -294,14 +297,14 @@ unsigned proposal_entry_level(struct entry *e)
 
 bool proposal_entry_may_change_head(struct entry *e)
 {
-    return entry_type(e) == ENTRY_COMMAND && peek_header(e).kind != PROPOSAL_ORDERS;
+    return entry_type(e) == ENTRY_COMMAND && !proposal_is_orders(peek_header(e).kind);
 }
 
 bool proposal_read_orders(struct entry *e, struct orders *ret_orders)
 {
     struct proposal p;
-    return peek_header(e).kind == PROPOSAL_ORDERS && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
-           orders_read(proposal_entry_record(e), ret_orders);
+    return proposal_is_orders(peek_header(e).kind) && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
+           orders_read(proposal_entry_record(e), p.kind == PROPOSAL_SHADOW_ORDERS, ret_orders);
 }
 
 bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE])
@@ -316,7 +319,7 @@ bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZ
     if (le16toh(h.version) > PROPOSAL_VERSION)
         snprintf(ret_text, TEXT_SIZE, "has version %u, and this release reads up to %d", le16toh(h.version),
                  PROPOSAL_VERSION);
-    else if (h.kind > PROPOSAL_ORDERS)
+    else if (h.kind > PROPOSAL_KIND_HIGHEST)
         snprintf(ret_text, TEXT_SIZE, "has kind %u, which is above level %d", h.kind, LEVEL_HIGHEST);
     else
         snprintf(ret_text, TEXT_SIZE, "has a record of version %u with a payload of version %u",
@@ -336,7 +339,7 @@ enum proposal_result proposal_accept(struct entry *e, const struct block_id *hea
     int rc = proposal_decode(entry_payload(e), entry_len(e), p);
     if (rc != 0)
         return rc == OC_EVERSION ? PROPOSAL_TOO_NEW : PROPOSAL_INVALID;
-    if (p->kind == PROPOSAL_ORDERS)
+    if (proposal_is_orders(p->kind))
         return PROPOSAL_ORDERS_ONLY;
     if (!expects_head(p, head))
         return PROPOSAL_REFUSED;

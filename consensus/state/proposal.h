@@ -34,7 +34,15 @@ enum proposal_kind {
     PROPOSAL_MOVE,         /* Rewinds the head or adopts a higher one, and stores the evidence. */
     PROPOSAL_SET_CHAIN_ID, /* Stores the chain ID and the safe and finalized marks. The head stays the same. */
     PROPOSAL_ORDERS,       /* Stores the halt and drain state, whatever the head is. */
+    /* The same, with the phase of shadow mode. In phase CONTROL_GO, the entry also drops all blocks. */
+    PROPOSAL_SHADOW_ORDERS,
 };
+#define PROPOSAL_KIND_HIGHEST PROPOSAL_SHADOW_ORDERS
+
+static inline bool proposal_is_orders(unsigned kind)
+{
+    return kind == PROPOSAL_ORDERS || kind == PROPOSAL_SHADOW_ORDERS;
+}
 
 /* Returns the feature level that all members must support before this kind is proposed (level.h). */
 unsigned proposal_kind_level(enum proposal_kind kind);
@@ -66,7 +74,7 @@ struct proposal {
 struct entry *proposal_entry_new(size_t record_len);
 /* Allocates an entry for a kind of proposal that has no payload record. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_bare(enum proposal_kind kind);
-/* Allocates an entry for PROPOSAL_ORDERS, and writes its body. Returns NULL if out of memory. */
+/* Allocates an entry for orders of either kind, and writes its body. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_orders(const struct orders *orders);
 uint8_t *proposal_entry_record(struct entry *e);
 size_t proposal_entry_record_len(const struct entry *e);

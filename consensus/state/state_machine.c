@@ -38,12 +38,22 @@ bool state_set_orders(struct state_machine *sm, struct entry *e)
     return true;
 }
 
+static void apply_orders(struct state_machine *sm, uint64_t index, const struct proposal *p)
+{
+    block_index_apply(sm->block_index, index, p);
+    if (sm->orders.control.phase != CONTROL_GO)
+        return;
+    block_index_drop_blocks(sm->block_index);
+    while (sm->window.count > 0)
+        window_drop_newest(&sm->window);
+}
+
 enum proposal_result state_apply(struct state_machine *sm, uint64_t index, struct entry *e)
 {
     struct proposal p;
     enum proposal_result result = proposal_accept(e, state_head(sm), &p);
     if (result == PROPOSAL_ORDERS_ONLY && state_set_orders(sm, e))
-        block_index_apply(sm->block_index, index, &p);
+        apply_orders(sm, index, &p);
     if (result != PROPOSAL_ACCEPTED)
         return result;
     block_index_apply(sm->block_index, index, &p);

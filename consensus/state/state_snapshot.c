@@ -164,7 +164,7 @@ static int decode_part(const struct state_machine *sm, const struct stored_item 
     if (entry_len(e) != item->bytes || entry_crc(e) != item->crc)
         return OC_ECORRUPT;
     int rc = proposal_decode(entry_payload(e), entry_len(e), p);
-    if (rc == 0 && p->kind == PROPOSAL_ORDERS)
+    if (rc == 0 && proposal_is_orders(p->kind))
         return OC_ECORRUPT;
     if (rc != 0 || before == NULL)
         return rc;
@@ -255,9 +255,10 @@ int state_snapshot_check(const struct state_machine *sm, const struct snapshot *
     if (scratch == NULL)
         return -ENOMEM;
     int rc = state_snapshot_restore(scratch, s);
-    /* A received snapshot is newer than this node's state. It must therefore have a head if this node has one, and its
-     * orders cannot be older. */
-    const bool loses_head = sm->window.count > 0 && scratch->window.count == 0;
+    /* A received snapshot is newer than this node's state. Its orders can therefore not be older, and it must have a
+     * head if this node has one, unless a hand-back may have discarded the blocks since. */
+    const bool loses_head = sm->window.count > 0 && scratch->window.count == 0 &&
+                            scratch->orders.control.serial == sm->orders.control.serial;
     if (rc == 0 && (loses_head || scratch->orders.serial < sm->orders.serial))
         rc = OC_ECORRUPT;
     uint64_t before = 0;

@@ -17,7 +17,8 @@ struct caller {
     unsigned access; /* The permissions as bits of enum access, or 0 if the caller is refused. */
     /* The credential's name for events, such as "operate token", or NULL for the admin socket. */
     const char *token_label;
-    bool is_managed_node; /* The caller has the managed op-node's token, which is valid on this node only. */
+    bool is_managed_node;     /* The caller has the managed op-node's token, which is valid on this node only. */
+    bool has_only_go_methods; /* `access` applies only to the methods that the Go op-conductor also has. */
     /* The keys with which rpcd signs this caller's forwarded calls. If the caller used a token that derives from a JWT
      * secret, this holds only the key of that secret. */
     struct call_keys keys;

@@ -33,8 +33,8 @@ int channels_request(struct channels *l, enum proc_role to, enum msg_type type, 
 /* Passes an answer from ROLE_SUPERVISOR or ROLE_CONSENSUS to the callback of its request. */
 void channels_handle_answer(struct channels *l, enum proc_role from, struct chan_msg *msg);
 
-/* Answers a request from consensus. `fd` is borrowed, or -1. A failure to send is ignored, because the request then
- * times out in consensus. */
+/* Answers a request from consensus, or sends it a report that is repeated. `fd` is borrowed, or -1. A failure to send
+ * is ignored, because a request then times out in consensus. */
 void channels_answer_consensus(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd);
 
 /* Sends the supervisor a message that has no answer. A failure to send is ignored. */

@@ -11,9 +11,11 @@
 #include "shared/outbound/outbound.h"
 #include "shared/worker/worker.h"
 
-/* These three structs are opaque here. Only the modules that create them access their fields. */
+/* These structs are opaque here. Only the modules that create them access their fields. */
 struct channels;
 struct commits;
+struct forwarder;
+struct go_conductor;
 struct payload_readers;
 
 struct rpcd {
@@ -32,6 +34,8 @@ struct rpcd {
     struct channels *channels;
     struct commits *commits;
     struct payload_readers *payload_readers;
+    struct forwarder *forwarder; /* This and `go` are NULL without --shadow.go-rpc. */
+    struct go_conductor *go;
     struct metrics *metrics;
     struct http_server *rpc_server;
     struct http_server *metrics_server;

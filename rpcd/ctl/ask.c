@@ -47,7 +47,8 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
         fprintf(err,
                 "conductorctl: the transfer has not finished in time. If the leader or the other voter hangs, it may "
                 "still finish when that node wakes up: see conductorctl doctor\n");
-    else if (err != NULL && (req->run == ctl_pause || req->run == ctl_resume) && call.reason == REASON_TIMEOUT)
+    else if (err != NULL && (req->run == ctl_pause || req->run == ctl_unpause || req->run == ctl_resume) &&
+             call.reason == REASON_TIMEOUT)
         fprintf(err, "conductorctl: the node may still carry this out later: see conductorctl status\n");
     /* If the call was forwarded to a leader that did not answer, the exit code is CTL_REFUSED. CTL_UNREACHABLE would be
      * misleading, because the conductor that conductorctl connected to did answer. */

@@ -327,7 +327,7 @@ static int resume_all(const struct bootstrap *b, bool is_halted)
         if (rpc[0] != '\0')
             code = resume_one(b, m->name, rpc);
         else if (!is_halted)
-            printf("if %s is paused, run conductorctl resume there\n", m->name);
+            printf("if %s is paused, run conductorctl unpause there\n", m->name);
     }
     return code;
 }

@@ -96,7 +96,7 @@ const struct command command_table[] = {
     {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, .summary = "suspend automatic control of the sequencer",
      .description =
          "A paused conductor neither starts nor stops its sequencer, so that you can work on op-node manually. It "
-         "still votes and replicates blocks. `resume` ends the pause. So does a restart, except with `--paused`, in a "
+         "still votes and replicates blocks. `unpause` ends the pause. So does a restart, except with `--paused`, in a "
          "new cluster, or in a halt by pausing.",
      .risks =
          "A paused node does not take over sequencing, and a paused leader does not fail over when it is unhealthy, "
@@ -105,11 +105,20 @@ const struct command command_table[] = {
      .examples = "conductorctl pause\n"
                  "conductorctl pause --all",
      .manual = "everyday.md#node-maintenance"},
-    {"resume", "", 0, 0, 0, METHOD_RESUME, ctl_resume, .summary = "end a halt of the chain and the pause of this node",
+    {"unpause", "", 0, 0, 0, METHOD_RESUME, ctl_unpause, .summary = "end the pause of this node, but no ordered halt",
+     .description = "Ends the pause of this conductor, including the initial pause of a new cluster, and a halt by "
+                    "pausing. A halt that `halt` has ordered stays in force.",
+     .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads.",
+     .examples = "conductorctl unpause --node seq-2\n"
+                 "conductorctl unpause --all",
+     .manual = "everyday.md#node-maintenance"},
+    {"resume", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_resume,
+     .summary = "end a halt of the chain and the pause of this node",
      .description = "Ends a halt of the chain, and ends the pause of this conductor, including the initial pause of a "
                     "new cluster. Exits with 1 if no voter may sequence after the halt.",
-     .risks = "It ends a halt for the whole cluster, even with `--node`. To end a pause without undoing `halt`, run "
-              "`conductorctl call conductor_resume`.",
+     .risks = "It ends a halt for the whole cluster, even with `--node`, which asks first on a terminal. To end only a "
+              "pause, use "
+              "`unpause`.",
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
      .manual = "everyday.md#node-maintenance"},
@@ -158,6 +167,21 @@ const struct command command_table[] = {
      .risks = "This node and the nodes with an RPC address are resumed, so sequencing can start.",
      .examples = "conductorctl bootstrap a=host-a:50050 b=host-b:50050@host-b:8547 c=host-c:50050@host-c:8547",
      .manual = "install.md"},
+    {"shadow take-over", "", 0, 0, COMMAND_CONFIRMS, METHOD_TAKE_OVER, ctl_switch_control,
+     .summary = "take over the chain from the Go op-conductor",
+     .description = "Makes this shadowing cluster commit the chain's blocks from the next one on, and pauses the Go "
+                    "conductors. It refuses unless all members of both clusters answer and all voters are ready. "
+                    "`status` shows whether it would work. You can repeat the command.",
+     .risks = "A Go conductor that restarts afterwards can stop the sequencer for a moment, so remove them once you no "
+              "longer need to hand back.",
+     .examples = "conductorctl shadow take-over", .manual = "migrate.md#from-the-go-op-conductor"},
+    {"shadow hand-back", "", 0, 0, COMMAND_CONFIRMS, METHOD_HAND_BACK, ctl_switch_control,
+     .summary = "hand the chain back to the Go op-conductor",
+     .description = "Commits the consensus head to the Go cluster, resumes its conductors, and returns this cluster to "
+                    "shadow mode. It refuses during a halt, and unless all members of both clusters answer. You can "
+                    "repeat the command.",
+     .risks = "This cluster forgets its blocks, including the retained payloads.",
+     .examples = "conductorctl shadow hand-back", .manual = "migrate.md#from-the-go-op-conductor"},
     {"add-voter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER, METHOD_ADD_VOTER, ctl_change_member,
      .summary = "add a voter, or promote a non-voter",
      .description = "Adds the running conductor NAME at the consensus address HOST:PORT. It becomes a voter when it "

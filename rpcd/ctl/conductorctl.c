@@ -29,6 +29,7 @@ static int explain_no_leader(const struct ctl_request *req, const cJSON *answer)
 static int run(struct ctl_request *req)
 {
     cJSON *result = NULL;
+    req->is_node_given = req->node != NULL;
     int code = ctl_resolve_target(req);
     if (code == CTL_OK)
         code = ctl_resolve_head(req);

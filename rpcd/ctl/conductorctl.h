@@ -41,6 +41,7 @@ struct ctl_request {
     bool is_reached;                     /* Whether the conductor at `rpc` has answered. */
     const char *ca;                      /* The file of --ca, or NULL. */
     const char *node;                    /* The member to forward calls to, or NULL for the conductor at `rpc`. */
+    bool is_node_given;                  /* Whether --node was given, even if it names the conductor at `rpc`. */
     bool is_for_leader;                  /* Whether ctl_resolve_target must set `node` to the leader. */
     char leader[CTL_NAME_SIZE];          /* Storage for `node` when it names the leader. */
     char head_number[24], head_hash[72]; /* The block that ctl_resolve_head picks for `adopt-head majority`. */
@@ -169,6 +170,8 @@ int ctl_report(const struct ctl_request *req);
 int ctl_halt(const struct ctl_request *req);
 int ctl_pause(const struct ctl_request *req);
 int ctl_resume(const struct ctl_request *req);
+int ctl_unpause(const struct ctl_request *req);
+int ctl_switch_control(const struct ctl_request *req);
 int ctl_drain(const struct ctl_request *req);
 int ctl_undrain(const struct ctl_request *req);
 int ctl_transfer(const struct ctl_request *req);

@@ -17,10 +17,10 @@ const struct ctl_option option_table[] = {
     {"--help", "-h", NULL, false, FIELD(is_help), NULL, "show the help and exit (also -h)"},
     {"--version", "-v", NULL, false, FIELD(is_version), NULL, "print the version of conductorctl and exit (also -v)"},
     {"--node", NULL, "NAME", true, FIELD(node),
-     "status, leader, active, members, events, settings, reload, wait-ready, pause, resume, stop, node start, "
+     "status, leader, active, members, events, settings, reload, wait-ready, pause, unpause, resume, stop, node start, "
      "node stop, node restart, restart, override, accept-loss, call",
      "run the command on member NAME"},
-    {"--all", NULL, NULL, false, FIELD(is_all), "pause, resume, reload", "run the command on all members"},
+    {"--all", NULL, NULL, false, FIELD(is_all), "pause, unpause, resume, reload", "run the command on all members"},
     {"--reason", NULL, "TEXT", true, FIELD(reason), "halt", "reason to show in the status and the events"},
     {"--rolling", NULL, NULL, false, FIELD(is_rolling), "node restart",
      "restart all op-nodes one at a time, ending with the leader"},

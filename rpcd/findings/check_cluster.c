@@ -78,27 +78,40 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
     else if (s->is_leader && !s->has_lease && !s->is_transferring)
         doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_UNCONFIRMED, "if this persists, " CHECK_QUORUM,
                    "no quorum confirms that this node is the leader, so it cannot commit blocks");
-    else if (!s->is_leader && !expected_no_blocks(s) && s->leader->readiness == READY_OK && !s->leader->is_sequencing)
+    else if (!s->is_leader && s->shadow.mode == SHADOW_OFF && !expected_no_blocks(s) &&
+             s->leader->readiness == READY_OK && !s->leader->is_sequencing)
         doctor_add(r, DOCTOR_WARNING, FINDING_LEADER_IDLE, fix, "%s leads, but does not sequence", s->leader_id);
     else
         doctor_pass(r, FINDING_NO_LEADER, "%s leads", s->leader_id);
 }
 
-/* Reports a leader whose op-node builds blocks without committing them, as op-node does from admin_overrideLeader until
+/* Reports a member whose op-node builds blocks without committing them, as op-node does from admin_overrideLeader until
  * its restart. The sign is an unsafe head far ahead of the consensus head. An op-node on another branch is excluded,
  * because it can be that far ahead without building anything. */
-static void check_commits(struct doctor_report *r, const struct conductor_status *s)
+static void check_commits(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
-    const struct member_status *leader = s->leader;
-    if (leader->is_sequencing && leader->readiness != READY_OTHER_BRANCH && s->consensus_head.is_known &&
-        leader->unsafe_head.number > s->consensus_head.number + DOCTOR_LAG_BLOCKS)
+    if (m->is_sequencing && (m->is_leader || m->is_current) && m->readiness != READY_OTHER_BRANCH &&
+        s->consensus_head.is_known && m->unsafe_head.number > s->consensus_head.number + DOCTOR_LAG_BLOCKS)
         doctor_add(r, DOCTOR_ERROR, FINDING_UNCOMMITTED_BLOCKS,
                    s->halt.kind != HALT_NONE ? "restart op-node there with --sequencer.stopped: it ignores the halt"
                                              : "restart op-node there with --sequencer.stopped. Wait until the other "
-                                               "op-nodes have its head, then run conductorctl resume --all",
+                                               "op-nodes have its head, then run conductorctl unpause --all",
                    "%s sequences without the cluster: its op-node is at block %" PRIu64
                    ", but the consensus head is %" PRIu64,
-                   leader->id, leader->unsafe_head.number, s->consensus_head.number);
+                   m->id, m->unsafe_head.number, s->consensus_head.number);
+}
+
+static void check_first_commit(struct doctor_report *r, const struct conductor_status *s)
+{
+    if (expected_other_conductor(s))
+        doctor_add(
+            r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
+            "if another conductor runs this chain, leave this cluster paused, and see migrate.md. Otherwise give "
+            "that op-node --conductor.enabled and this cluster's address, or stop its sequencer with "
+            "admin_stopSequencer. Then run conductorctl unpause --all",
+            "%s builds blocks, but this cluster has committed none. Its op-node commits to another conductor or "
+            "to none, or this cluster rejects its blocks",
+            conductor_status_find_sequencer(s));
 }
 
 /* Reports a stall that no finding already in `r` explains. The leader's wait reason would show the stall, but only the
@@ -178,7 +191,9 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     if (!doctor_check_membership(r, s))
         return;
     check_leader(r, s);
-    check_commits(r, s);
+    check_first_commit(r, s);
+    FOR_EACH_MEMBER (m, s)
+        check_commits(r, s, m);
     doctor_check_recovery(r, s);
     check_log_tail(r, s);
     check_quorum(r, s);

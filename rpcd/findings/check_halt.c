@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#define RESUME "when the chain may continue, run conductorctl resume"
+#define TO_CONTINUE(command) "when the chain may continue, run conductorctl " command " on any node"
 
 /* Writes " since TIME", or "" if the halt's start is unknown. The time is in UTC, because the status page and
  * conductorctl may run in different time zones. */
@@ -24,13 +24,13 @@ static void report_halt(struct doctor_report *r, const struct conductor_status *
     describe_start(&s->halt, since, sizeof since);
     if (s->halt.kind == HALT_PAUSED && sequencer != NULL)
         doctor_add(r, DOCTOR_WARNING, FINDING_HALTED,
-                   "to end this halt and restore failover, run conductorctl resume --all",
+                   "to end this halt and restore failover, run conductorctl unpause --all",
                    "all conductors are paused%s. %s sequences without them, so there is no failover", since, sequencer);
     else if (s->halt.kind == HALT_PAUSED)
-        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, RESUME " --all on any node",
+        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, TO_CONTINUE("unpause --all"),
                    "the chain is halted%s: the conductors were paused, and no sequencer runs", since);
     else
-        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, RESUME " on any node", "the chain is halted%s%s%s%s%s", since,
+        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, TO_CONTINUE("resume"), "the chain is halted%s%s%s%s%s", since,
                    by[0] != '\0' ? ", by " : "", by, reason[0] != '\0' ? ": " : "", reason);
 }
 
@@ -57,7 +57,7 @@ static void check_pauses(struct doctor_report *r, const struct conductor_status 
     const bool are_all_paused = count.paused > 0 && count.paused == count.available;
     const bool has_several_sequencers = count.undrained + count.drained > 1;
     if (are_all_paused && has_several_sequencers && s->has_leader && conductor_status_find_sequencer(s) == NULL)
-        doctor_add(r, DOCTOR_ERROR, FINDING_ALL_PAUSED, RESUME " --all on any node",
+        doctor_add(r, DOCTOR_ERROR, FINDING_ALL_PAUSED, TO_CONTINUE("unpause --all"),
                    "every voter that could sequence is paused, and no sequencer runs");
 }
 
@@ -65,7 +65,7 @@ void doctor_check_halt(struct doctor_report *r, const struct conductor_status *s
 {
     if (s->halt.kind != HALT_NONE)
         report_halt(r, s);
-    else
+    else if (s->shadow.mode == SHADOW_OFF)
         check_pauses(r, s);
     FOR_EACH_MEMBER (m, s)
         if (m->is_drained)

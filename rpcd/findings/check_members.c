@@ -60,15 +60,12 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
                    m->id);
         return;
     }
-    if (m->is_self || expected_ready(s, m))
+    if (m->is_self || expected_ready(s, m) || (m->readiness == READY_PAUSED && expected_other_conductor(s)))
         return;
     if (m->readiness != READY_PAUSED)
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says why", m->id);
-    else if (s->halt.kind == HALT_NONE)
-        snprintf(fix, sizeof fix, "to end its pause, run conductorctl resume --node %.128s", m->id);
     else
-        snprintf(fix, sizeof fix,
-                 "to end its pause but not the halt, run conductorctl call conductor_resume --node %.128s", m->id);
+        snprintf(fix, sizeof fix, "to end its pause, run conductorctl unpause --node %.128s", m->id);
     doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix, "%s is not ready to take over: %s", m->id,
                m->readiness_name);
 }
@@ -94,7 +91,8 @@ static void check_lag(struct doctor_report *r, const struct conductor_status *s,
 
 static void check_member(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
-    if (s->sequencer_active == NODE_YES && !s->consensus_head.is_known && !m->has_report)
+    if (s->sequencer_active == NODE_YES && !s->consensus_head.is_known && !m->has_report &&
+        s->shadow.mode == SHADOW_OFF)
         doctor_add(r, DOCTOR_ERROR, FINDING_FIRST_BLOCK_WAITING,
                    "start that node. If it cannot have newer blocks, pass op-node's head to conductorctl adopt-head",
                    "the first block waits until %s has reported its head", m->id);

@@ -25,8 +25,8 @@ static const char *const fixes[REASON_COUNT] = {
         "wait a few seconds. If this persists, run conductorctl doctor on the other initial members. A former member "
         "agrees to a new cluster only after the file NAME.joined beside its storage directory is deleted",
     [REASON_AWAITING_JOIN] =
-        "if this persists, look at conductorctl status on that node. If its leader is paused and shows no halt, resume "
-        "it. If this node's address is wrong or missing there, " ADD_IT ". If it has no leader, " QUORUM_LOSS
+        "if this persists, look at conductorctl status on that node. If its leader is paused, run conductorctl "
+        "unpause there. If this node's address is wrong or missing there, " ADD_IT ". If it has no leader, " QUORUM_LOSS
         ". If that node is permanently lost, restart this conductor, which still remembers it",
     [REASON_CATCHING_UP] = "wait: it gets its vote when it has replicated the log. If this persists, " ADD_IT,
     [REASON_REMOVED] = "to add it again, " ADD_IT ". Otherwise stop this conductor",

@@ -132,11 +132,12 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
     if (s->el_syncing == NODE_YES)
         doctor_add(r, DOCTOR_WARNING, FINDING_EL_SYNCING,
                    "wait: this node cannot take over until the sync has finished", "the execution client is syncing");
-    if (s->sequencer_active == NODE_YES && !s->is_leader && !s->is_overridden)
+    if (s->sequencer_active == NODE_YES && !s->is_leader && !s->is_overridden && s->shadow.mode == SHADOW_OFF &&
+        !expected_other_conductor(s))
         doctor_add(r, DOCTOR_ERROR, FINDING_FOLLOWER_SEQUENCING,
                    s->halt.kind != HALT_NONE ? "unless you started it on purpose, call admin_stopSequencer on op-node"
                                              : "unless you started it on purpose, call admin_stopSequencer on op-node, "
-                                               "then run conductorctl resume if this conductor is paused",
+                                               "then run conductorctl unpause if this conductor is paused",
                    "op-node sequences although this node is not the leader");
 }
 
@@ -180,19 +181,15 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
                    "op-node has rewound its unsafe head, and the cluster waits for evidence of an L1 reorg");
 }
 
-/* Reports that an operator has stopped, paused or overridden this conductor. During a halt, the suggested fix for a
- * pause avoids `conductorctl resume`, which would also end the halt. */
+/* Reports that an operator has stopped, paused or overridden this conductor. */
 static void check_operator_mode(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_stopped)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_STOPPED, "restart op-conductor",
                    "this conductor was stopped by an operator: it still votes, but does not sequence");
     else if (s->is_paused && s->halt.kind != HALT_PAUSED && s->non_member_reason == REASON_NONE &&
-             s->readiness != READY_SPLIT_BRAIN)
-        doctor_add(r, DOCTOR_WARNING, FINDING_PAUSED,
-                   s->halt.kind != HALT_NONE ? "to end only the pause, run conductorctl call conductor_resume. "
-                                               "conductorctl resume would also end the halt"
-                                             : "to end the pause, run conductorctl resume",
+             s->readiness != READY_SPLIT_BRAIN && !expected_other_conductor(s))
+        doctor_add(r, DOCTOR_WARNING, FINDING_PAUSED, "to end the pause, run conductorctl unpause",
                    "this conductor is paused: it neither starts nor stops the sequencer");
     if (s->is_overridden)
         doctor_add(r, DOCTOR_ERROR, FINDING_OVERRIDDEN,
@@ -233,7 +230,8 @@ static void check_flashblocks(struct doctor_report *r, const struct conductor_st
 {
     const struct status_flashblocks *relay = &s->flashblocks;
     enum doctor_severity severity = DOCTOR_OK;
-    if (!relay->is_configured || relay->is_down) /* check_processes reports a relay that is down. */
+    /* check_processes reports a relay that is down. While shadowing, users get flashblocks from Go's relay. */
+    if (!relay->is_configured || relay->is_down || s->shadow.mode != SHADOW_OFF)
         return;
     const bool are_blocks_due = s->wait != WAIT_SAFE_HEAD && !expected_no_blocks(s);
     if (relay->lacks_source || (relay->is_silent && are_blocks_due))

@@ -81,6 +81,8 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
         return; /* The finding "halted" or "drained" already explains the wait. */
     if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_SPLIT_BRAIN)
         return; /* The finding "split_brain" already explains the wait, and has the right fix. */
+    if (expected_other_conductor(s))
+        return; /* The finding "commits_elsewhere" does. */
     if (s->wait == WAIT_BETTER_VOTER)
         describe_round(s, facts);
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
@@ -97,12 +99,11 @@ static void check_hold_down(struct doctor_report *r, const struct conductor_stat
         return;
     if (s->self->failures > 1)
         snprintf(times, sizeof times, " %" PRIu64 " times in a row", s->self->failures);
-    doctor_add(
-        r, DOCTOR_WARNING, FINDING_HELD_DOWN,
-        "conductorctl events shows why. The hold-down ends when blocks are timely again, or within five "
-        "minutes of the last voter's attempt. If you have repaired this node, conductorctl call conductor_resume "
-        "lets it retry now",
-        "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
+    doctor_add(r, DOCTOR_WARNING, FINDING_HELD_DOWN,
+               "conductorctl events shows why. The hold-down ends when blocks are timely again, or within five "
+               "minutes of the last voter's attempt. If you have repaired this node, conductorctl unpause "
+               "lets it retry now",
+               "this node is in hold-down: it gave up leadership%s, so other voters are preferred", times);
 }
 
 void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s)

@@ -32,6 +32,13 @@ bool expected_stall_by_drain(const struct conductor_status *s)
     return count.undrained == 0 || (count.available == 0 && s->has_leader);
 }
 
+/* Returns whether a member's op-node builds blocks, although the cluster has committed none. Any advice to resume a
+ * conductor or to stop that sequencer could then stop a chain that another cluster runs. */
+bool expected_other_conductor(const struct conductor_status *s)
+{
+    return s->has_uncommitted_blocks && conductor_status_find_sequencer(s) != NULL;
+}
+
 /* Returns whether a halt or drains explain the absence of blocks. During a halt by pausing, blocks are still expected
  * if an operator has started a sequencer manually. */
 bool expected_no_blocks(const struct conductor_status *s)

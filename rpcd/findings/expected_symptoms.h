@@ -24,6 +24,7 @@ bool expected_stall_by_drain(const struct conductor_status *s);
 /* Returns whether the chain is expected to produce no blocks, because it is halted or because its sequencers are
  * drained. */
 bool expected_no_blocks(const struct conductor_status *s);
+bool expected_other_conductor(const struct conductor_status *s);
 /* Returns whether the consensus head has been unchanged for long enough to indicate a stall. Halts and drains are not
  * considered, so callers also check expected_no_blocks. */
 bool expected_block_is_overdue(const struct conductor_status *s);

@@ -93,7 +93,12 @@ void verdict_summarize(const struct conductor_status *s, const struct doctor_rep
 {
     const struct doctor_finding *headline = find_headline(r);
     *ret = (struct verdict){.level = VERDICT_WARN};
-    if (headline != NULL) {
+    if (s->shadow.mode != SHADOW_OFF) {
+        char text[DOCTOR_TEXT_SIZE];
+        doctor_describe_shadowing(s, text);
+        ret->level = doctor_worst(r) == DOCTOR_OK ? VERDICT_GOOD : VERDICT_WARN;
+        APPEND(ret, "%s", text);
+    } else if (headline != NULL) {
         ret->level = headline->is_outage ? VERDICT_BAD : VERDICT_WARN;
         append_finding(s, headline, ret);
     } else if (s->is_transferring) {

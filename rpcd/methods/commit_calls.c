@@ -286,7 +286,10 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
     result.text[sizeof result.text - 1] = '\0';
     if (rc == 0 && result.rc == 0)
         metrics_count_commit_stages(cs->app->metrics, &result.stamps, c->sent_ns, now_ns);
-    if (!is_answered(c) && is_retryable(result.rc) && now_ns < c->deadline_ns) {
+    /* A block that consensus itself keeps putting off fails with that reason. Another attempt could end at the
+     * deadline, and the caller would learn only of a timeout. */
+    const uint64_t last_try_ns = result.rc == OC_ENOTYET ? c->hold_until_ns : c->deadline_ns;
+    if (!is_answered(c) && is_retryable(result.rc) && now_ns < last_try_ns) {
         c->is_sent = false;
         cs->held_count++;
         c->last_rc = result.rc == OC_ECLOSED ? 0 : result.rc;

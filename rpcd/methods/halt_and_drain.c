@@ -1,13 +1,15 @@
-/* conductor_halt, conductor_endHalt, conductor_drain and conductor_undrain. Consensus commits each as a log entry that
- * changes the cluster's orders. If consensus does not answer, that entry may still be committed, so the caller is told
- * that the outcome is unconfirmed. */
+/* conductor_halt, conductor_endHalt, conductor_drain, conductor_undrain, conductor_takeOver and conductor_handBack.
+ * Consensus commits each as a log entry that changes the cluster's orders. If consensus does not answer, that entry may
+ * still be committed, so the caller is told that the outcome is unconfirmed. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
+#include "rpcd/status/shadow_status.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/events/event_record.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define TIMEOUT_NS UINT64_C(5000000000)
@@ -42,10 +44,10 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
 
 void submit_order(struct rpc_call *call)
 {
-    static const enum order_verb verbs[METHOD_COUNT] = {[METHOD_HALT] = ORDER_VERB_HALT,
-                                                        [METHOD_END_HALT] = ORDER_VERB_END_HALT,
-                                                        [METHOD_DRAIN] = ORDER_VERB_DRAIN,
-                                                        [METHOD_UNDRAIN] = ORDER_VERB_UNDRAIN};
+    static const enum order_verb verbs[METHOD_COUNT] = {
+        [METHOD_HALT] = ORDER_VERB_HALT,           [METHOD_END_HALT] = ORDER_VERB_END_HALT,
+        [METHOD_DRAIN] = ORDER_VERB_DRAIN,         [METHOD_UNDRAIN] = ORDER_VERB_UNDRAIN,
+        [METHOD_TAKE_OVER] = ORDER_VERB_TAKE_OVER, [METHOD_HAND_BACK] = ORDER_VERB_HAND_BACK};
     const uint64_t deadline_ns = clock_mono_ns() + TIMEOUT_NS;
     struct msg_order m = {.order.verb = verbs[call->msg.method->id],
                           .is_forced = rpc_arg_flag(call, 1),
@@ -61,4 +63,23 @@ void submit_order(struct rpc_call *call)
     int rc = channels_request(call->app->channels, ROLE_CONSENSUS, MSG_ORDER, &m, -1, deadline_ns, on_answer, call);
     if (rc < 0)
         reply_failure(call, rc);
+}
+
+/* Refuses a takeover or hand-back that the members' status reports show would not work. These checks spare the chain a
+ * late block. Its safety does not depend on them. */
+void switch_control(struct rpc_call *call)
+{
+    const bool is_takeover = call->msg.method->id == METHOD_TAKE_OVER;
+    struct page_consensus p;
+    char text[TEXT_SIZE] = "";
+    const bool leads = status_read_consensus(&call->app->status, &p) && p.state == RAFT_ROLE_LEADER;
+    if (leads && (p.shadow.mode == SHADOW_OFF) != is_takeover && !shadow_find_obstacle(&p, is_takeover, text)) {
+        const char *go_leader = shadow_find_go_leader(&p)->id;
+        if (strcmp(go_leader, p.leader_id) != 0)
+            snprintf(text, sizeof text, "Go leads on %.64s: transfer leadership there first", go_leader);
+    }
+    if (text[0] != '\0')
+        rpc_reply_outcome(call, OC_ECONFLICT, text);
+    else
+        submit_order(call);
 }

@@ -351,6 +351,15 @@ static void put_orders(struct text *out, const struct page_consensus *p, const c
         put_server(out, "op_conductor_peer_drained", &p->servers[i], p->servers[i].is_drained != 0);
 }
 
+static void put_shadow(struct text *out, const struct status *status)
+{
+    metrics_put_gauge(out, "op_conductor_shadowing", "1 while the Go op-conductor is in charge.",
+                      status_read_shadow(status).mode != SHADOW_OFF);
+    put_pair(out, "op_conductor_forwarded_commits_total",
+             "Commits forwarded to the Go op-conductor; success is false if this release could not read them.",
+             status->shadow.report.read_total, status->shadow.report.unreadable_total);
+}
+
 /* Writes the metrics of this node's L1 endpoint. Its state comes from this node's own entry in the list of members, so
  * the state is unknown while this node is not a member. */
 static void put_l1_endpoint(struct text *out, const struct page_consensus *p, const char *own_id)
@@ -456,6 +465,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
                 status->failed_commits.count);
     put_role(out, &consensus, &supervisor, status->config->server_id);
     put_orders(out, &consensus, status->config->server_id);
+    put_shadow(out, status);
     put_l1_endpoint(out, &consensus, status->config->server_id);
     put_failover(out, &consensus, &supervisor, status->config->server_id);
     metrics_put_gauge(out, "op_conductor_rpc_certificate_expiry_timestamp_seconds",

@@ -64,6 +64,11 @@ struct member_status {
         int quota_code;
         struct status_block head;
     } l1;
+    struct {
+        enum go_state state;
+        bool was_unpaused;
+        uint64_t commits_read, commits_unreadable;
+    } go; /* The Go conductor beside the member, and the commits that were forwarded to it. */
 };
 
 struct status_halt {
@@ -166,6 +171,14 @@ struct conductor_status {
         /* `reason` is "" if no commit was rejected for its encoding, size or feature level. */
         const char *from, *reason;
     } unreadable_commit;
+    bool has_uncommitted_blocks; /* The cluster has no block, but op-node's head keeps rising. */
+
+    struct {
+        bool is_used; /* Go is in charge, or a member has --shadow.go-rpc. */
+        bool is_configured, has_tokenless_calls;
+        enum shadow_mode mode;
+        const char *go_leader, *obstacle, *cancelled, *go_error;
+    } shadow;
 
     /* If conductorctl asked this node to forward a call to the leader and the call failed, the cause of the failure.
      * These fields are not part of the JSON: conductorctl sets them with route_note_failure. */

@@ -339,6 +339,28 @@ static void decode_recovery(struct conductor_status *s, const cJSON *json)
     r->cost = text(s, cost, "text");
 }
 
+static void decode_shadow(struct conductor_status *s, const cJSON *json)
+{
+    const cJSON *shadow = object(s, json, "shadow");
+    s->has_uncommitted_blocks = flag(s, json, "uncommitted_blocks");
+    s->shadow.is_used = shadow != NULL;
+    s->shadow.is_configured = flag(s, shadow, "configured");
+    s->shadow.has_tokenless_calls = flag(s, shadow, "tokenless_calls");
+    s->shadow.mode =
+        status_value_of(NAMES_OF_SHADOW_MODE, text(s, shadow, "mode"), shadow != NULL ? SHADOW_ON : SHADOW_OFF);
+    s->shadow.go_leader = text(s, shadow, "go_leader");
+    s->shadow.obstacle = text(s, shadow, "obstacle");
+    s->shadow.cancelled = text(s, shadow, "cancelled");
+    s->shadow.go_error = text(s, shadow, "go_error");
+    const cJSON *at = first(s, shadow, "members"); /* They are in the order of `servers`. */
+    for (struct member_status *m = s->members; at != NULL && m < s->members + s->member_count; m++, at = at->next) {
+        m->go.state = status_value_of(NAMES_OF_GO_STATE, text(s, at, "go"), GO_UNREACHABLE);
+        m->go.was_unpaused = flag(s, at, "was_unpaused");
+        m->go.commits_read = number(s, at, "commits_read");
+        m->go.commits_unreadable = number(s, at, "commits_unreadable");
+    }
+}
+
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
 {
     *ret = (struct conductor_status){
@@ -351,6 +373,7 @@ void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
     decode_members(ret, json);
     decode_state(ret, json);
     decode_recovery(ret, json);
+    decode_shadow(ret, json);
 }
 
 void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret)

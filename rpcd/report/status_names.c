@@ -65,6 +65,17 @@ static const char *const gossip_states[] = {
 static const char *const attempt_results[ATTEMPT_RESULT_COUNT] = {
     [ATTEMPT_NONE] = "none",       [ATTEMPT_SLOW] = "slow",         [ATTEMPT_UNPUBLISHED] = "unpublished",
     [ATTEMPT_STALLED] = "stalled", [ATTEMPT_REJECTED] = "rejected", [ATTEMPT_EXITED] = "exited"};
+static const char *const shadow_modes[SHADOW_MODE_COUNT] = {[SHADOW_OFF] = "off",
+                                                            [SHADOW_UNCONFIRMED] = "unconfirmed",
+                                                            [SHADOW_ON] = "on",
+                                                            [SHADOW_RESUMING] = "resuming",
+                                                            [SHADOW_STARTING] = "starting",
+                                                            [SHADOW_TAKING_OVER] = "taking_over",
+                                                            [SHADOW_FIRST_BLOCK] = "first_block",
+                                                            [SHADOW_HANDING_BACK] = "handing_back",
+                                                            [SHADOW_GIVING_HEAD] = "giving_head"};
+static const char *const go_states[GO_STATE_COUNT] = {
+    [GO_NOT_CONFIGURED] = "none", [GO_UNREACHABLE] = "unreachable", [GO_PAUSED] = "paused", [GO_ACTIVE] = "active"};
 
 #define PICK(names, value) ((value) < sizeof(names) / sizeof((names)[0]) ? (names)[value] : NULL)
 
@@ -93,6 +104,10 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(gossip_states, value);
     case NAMES_OF_ATTEMPT:
         return PICK(attempt_results, value);
+    case NAMES_OF_SHADOW_MODE:
+        return PICK(shadow_modes, value);
+    case NAMES_OF_GO_STATE:
+        return PICK(go_states, value);
     case NAMES_OF_LIFECYCLE:
         return value < LIFE_STATE_COUNT ? lifecycle_state_name((enum lifecycle_state)value) : NULL;
     }

@@ -263,7 +263,8 @@ bool rpc_is_allowed(const struct rpc_service *service, const struct http_request
 bool rpc_call_may_use(const struct rpc_call *call, enum method_id method, struct jsonrpc_error *ret_error)
 {
     const struct rpc_exchange *x = call->exchange;
-    return rpc_is_allowed(x->service, x->req, x->caller.access, method, ret_error);
+    const bool is_excluded = x->caller.has_only_go_methods && !method_is_from_go(method_get(method));
+    return rpc_is_allowed(x->service, x->req, is_excluded ? 0 : x->caller.access, method, ret_error);
 }
 
 bool rpc_is_forwardable(const struct method *m, struct jsonrpc_error *ret_error)

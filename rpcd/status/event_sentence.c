@@ -123,6 +123,14 @@ static void describe_order(const struct event_record *r, char *ret, size_t size)
         snprintf(ret, size, "the halt was ended%s%s", AFTER(" by ", by));
     else if (strcmp(r->subject, "drain") == 0 || strcmp(r->subject, "undrain") == 0)
         snprintf(ret, size, "%s was %sed%s%s", r->text, r->subject, AFTER(" by ", by));
+    else if (strcmp(r->subject, "take_over") == 0)
+        snprintf(ret, size, "a takeover from the Go op-conductor was begun%s%s", AFTER(" by ", by));
+    else if (strcmp(r->subject, "hand_back") == 0)
+        snprintf(ret, size, "a hand-back to the Go op-conductor was begun%s%s", AFTER(" by ", by));
+    else if (strcmp(r->subject, "in_charge") == 0)
+        snprintf(ret, size, "this cluster is in charge%s%s", COLON(r->text));
+    else if (strcmp(r->subject, "go_in_charge") == 0)
+        snprintf(ret, size, "the Go op-conductor is in charge%s%s", COLON(r->text));
     else
         snprintf(ret, size, "an event that this version does not know (%s)", r->subject);
 }

@@ -21,10 +21,12 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd)
     struct page_reader *reader = page_open(fd, (enum proc_role)owner, bytes[owner]);
     if (reader == NULL)
         return -errno;
-    /* Before the old consensus page is closed, let status_read_halt cache the halt state from it, because the new page
-     * stays empty until the restarted consensus process has read its log. */
-    if (owner == ROLE_CONSENSUS)
+    /* Before the old consensus page is closed, let status_read_halt and status_read_shadow cache its state, because the
+     * new page stays empty until the restarted consensus process has read its log. */
+    if (owner == ROLE_CONSENSUS) {
         (void)status_read_halt(s);
+        (void)status_read_shadow(s);
+    }
     page_close(s->pages[owner]);
     s->pages[owner] = reader;
     if (owner == ROLE_CONSENSUS)
@@ -101,6 +103,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     END(ret->non_member_text);
     END(ret->halt.by);
     END(ret->halt.reason);
+    END(ret->cancelled_switch);
     ret->leader_ready = is_only_leader(ret);
     if (ret->server_count > CLUSTER_SERVERS_MAX)
         ret->server_count = CLUSTER_SERVERS_MAX;
@@ -134,6 +137,20 @@ const struct halt *status_read_halt(const struct status *s)
         is_known = true;
     }
     return is_known ? &last_read : NULL;
+}
+
+struct shadow_state status_read_shadow(const struct status *s)
+{
+    static struct shadow_state last_read;
+    static bool is_known;
+    struct page_consensus consensus;
+    if (read_page(s->pages[ROLE_CONSENSUS], &consensus, offsetof(struct page_consensus, commit_index))) {
+        last_read = consensus.shadow;
+        is_known = true;
+    }
+    if (is_known)
+        return last_read;
+    return (struct shadow_state){.mode = s->shadow.is_configured ? SHADOW_STARTING : SHADOW_OFF};
 }
 
 bool status_read_health(const struct status *s, struct page_health *ret)
@@ -201,6 +218,8 @@ static bool is_overridden(const struct status *s, bool if_unknown)
 uint64_t status_leading_term(const struct status *s, uint64_t previous)
 {
     struct page_consensus consensus;
+    if (status_read_shadow(s).mode != SHADOW_OFF)
+        return 0;
     if (is_overridden(s, previous == STATUS_OVERRIDDEN))
         return STATUS_OVERRIDDEN;
     if (!status_read_leadership(s, &consensus))
@@ -219,8 +238,8 @@ bool status_answers_leader(const struct status *s)
     if (is_known && (supervisor.shutting_down != 0 || supervisor.denies_leadership != 0))
         return false;
     if (is_known && supervisor.overridden != 0)
-        return true;
-    return status_read_leadership(s, &consensus) && is_only_leader(&consensus);
+        return status_read_shadow(s).mode == SHADOW_OFF;
+    return status_read_leadership(s, &consensus) && consensus.shadow.mode == SHADOW_OFF && is_only_leader(&consensus);
 }
 
 bool status_is_active(const struct page_supervisor *supervisor, const struct halt *halt)

@@ -15,6 +15,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* rpcd's own part of shadow mode, which only shadow/ and the admission of requests write. */
+struct shadow_status {
+    bool is_configured; /* This node has --shadow.go-rpc. */
+    struct shadow_report report;
+    unsigned commits_in_flight;
+    uint64_t tokenless_ms; /* When a call without a valid token was last admitted, or 0. */
+    char error[TEXT_SIZE]; /* The last failure of one of rpcd's own calls to the Go conductor, or "". */
+};
+
 struct status {
     const struct config_common *config;
     struct page_reader *pages[ROLE_RELAY + 1]; /* Indexed by the owner's role. Use the functions below to read them. */
@@ -22,6 +31,7 @@ struct status {
     struct event_reader *events;               /* The event ring, or NULL until the supervisor has sent it. */
     struct commit_history commits;
     struct failed_commits failed_commits;
+    struct shadow_status shadow;
     uint64_t rpc_certificate_expires_s; /* In Unix time, or 0 if the RPC port has no TLS. */
 };
 
@@ -49,6 +59,10 @@ void status_read_relay(const struct status *s, const struct page_supervisor *sup
 /* Returns the halt state that consensus published last, however long ago, because a halt does not end when that process
  * hangs or restarts. Returns NULL if consensus has not read its log yet. */
 const struct halt *status_read_halt(const struct status *s);
+/* Returns the shadow state that consensus published last, however long ago. A node must keep forwarding while that
+ * process restarts, which is safe because no takeover completes without it. Until consensus has read its log, a node
+ * with --shadow.go-rpc holds commits. */
+struct shadow_state status_read_shadow(const struct status *s);
 /* Returns whether this conductor is configured to run the child process. The relay and a managed op-node are
  * optional. */
 bool status_has_child(const struct page_supervisor *supervisor, unsigned child);
@@ -58,21 +72,21 @@ bool status_has_child(const struct page_supervisor *supervisor, unsigned child);
 bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t incarnation, struct process_usage *ret);
 
 /* status_leading_term returns the term in which this node leads with a lease, or STATUS_OVERRIDDEN during a leader
- * override. It returns 0 if this node does not lead, is transferring leadership, or has committed its last block before
- * a planned change of leader. A shared page cannot be read while its owner is suspended in the middle of a write. The
- * function then returns `previous`, the caller's last result, until the page becomes stale. */
+ * override. It returns 0 if this node does not lead, is shadowing, is transferring leadership, or has committed its
+ * last block before a planned change of leader. A shared page cannot be read while its owner is suspended in the middle
+ * of a write. The function then returns `previous`, the caller's last result, until the page becomes stale. */
 #define STATUS_OVERRIDDEN UINT64_MAX
 uint64_t status_leading_term(const struct status *s, uint64_t previous);
 /* Returns the result of conductor_leader, which is true for a leader with a lease and during a leader override.
  *
  * An op-node that is stopped before it has built its first block calls conductor_leader once. If the result is true, it
- * waits for that block without a deadline, even after SIGTERM. The result is therefore always false in two cases:
+ * waits for that block without a deadline, even after SIGTERM. The result is therefore false in two cases:
  *
  * - op-conductor has begun to shut down. The processes that would commit the block may soon be gone.
  * - This node leads and is stopping its sequencer. The stop would wait for a block whose commit may be rejected.
  *
  * Without an override, the result is also false whenever another node may already lead: after this node was suspended,
- * and once a transfer target has been told to campaign. */
+ * and once a transfer target has been told to campaign. It is always false while the Go op-conductor is in charge. */
 bool status_answers_leader(const struct status *s);
 /* Returns the result of conductor_active, which is true unless this conductor is paused or stopped, or the chain is
  * halted. Tools written for the Go op-conductor can see a halt only through this method. The result is therefore also

@@ -9,6 +9,7 @@
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/recovery_json.h"
+#include "rpcd/status/shadow_status.h"
 #include "rpcd/status/status.h"
 
 #include "shared/base/clock.h"
@@ -365,6 +366,8 @@ void status_put_json(const struct status *s, struct text *out)
     text_put(out, ",\"stall_ms\":%" PRId64, status_stall_ms(&supervisor));
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,
              supervisor.progress_deadline_ms);
+    text_put(out, ",\"uncommitted_blocks\":%s,\"shadow\":", bool_text(supervisor.sees_uncommitted_blocks != 0));
+    shadow_put_json(s, &consensus, out);
     text_put(out, ",\"flashblocks\":");
     flashblocks_put_json(s, &supervisor, out);
     text_put(out, "}");

@@ -248,6 +248,12 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
  * failing over. */
 #define LIMIT_SPLIT_BRAIN_MS LIMIT_NO_BLOCK_MS
 
+/* ---- shadow mode ---- */
+
+/* How long a takeover waits for the members' confirmations, and a hand-back for the Go conductor. op-node's commits are
+ * held meanwhile. */
+#define LIMIT_SWITCH_MS LIMIT_RESPONSE_MS
+
 /* ---- elections (disk_ms is the measured duration of a durable write) ---- */
 
 /* The measured write time of a disk stays valid for this long after the disk's last write. */

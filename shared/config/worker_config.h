@@ -58,6 +58,7 @@ struct config_consensus {
     uint64_t window_payloads;
     uint64_t window_bytes;
     uint64_t retention_cap_bytes;    /* The retention cap, from --raft.keep-bytes. */
+    uint64_t has_go_conductor;       /* --shadow.go-rpc is set. */
     uint64_t max_level;              /* The highest feature level to use, or 0 for no limit. */
     uint64_t replace_voter_after_ms; /* The value of --raft.replace-voter-after, or 0 for never. */
     uint32_t auto_rejoin;
@@ -96,8 +97,9 @@ struct config_healthd {
     uint32_t boost_enabled;
     uint32_t boost_next_enabled;
     uint32_t node_managed;
-    uint32_t is_witness; /* This node is a witness, so healthd has no op-node to check and polls only L1. */
-    uint32_t node_kind;  /* The enum client_kind from --node.kind. */
+    uint32_t has_go_conductor; /* --shadow.go-rpc is set. */
+    uint32_t is_witness;       /* This node is a witness, so healthd has no op-node to check and polls only L1. */
+    uint32_t node_kind;        /* The enum client_kind from --node.kind. */
 };
 
 #define ORIGINS_MAX 16
@@ -117,6 +119,7 @@ struct config_rpcd {
     uint64_t commit_timeout_ms; /* The time limit for a commit, measured from the first byte of its request. */
     /* How long rpcd holds a commit during an election, a leadership transfer or a restart of consensus. */
     uint64_t commit_hold_ms;
+    char go_rpc[CONFIG_URL_SIZE]; /* The value of --shadow.go-rpc. */
     uint32_t enable_proxy;
     uint32_t status_page;
     /* The number of entries in jwt_secrets, or 0 if authentication is off. New tokens are derived from the first

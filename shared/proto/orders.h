@@ -35,6 +35,11 @@ enum order_verb {
     ORDER_VERB_DRAIN,
     ORDER_VERB_UNDRAIN,
     ORDER_VERB_PREPARE_HALT,
+    /* The remaining verbs belong to shadow mode. An operator begins a switch with one of the first two. */
+    ORDER_VERB_TAKE_OVER,
+    ORDER_VERB_HAND_BACK,
+    ORDER_VERB_IN_CHARGE,
+    ORDER_VERB_GO_IN_CHARGE,
     ORDER_VERB_COUNT
 };
 
@@ -43,7 +48,8 @@ struct order_command {
      * LEVEL_ORDERS. */
     uint64_t verb;
     char by[WHO_SIZE];
-    char text[HALT_REASON_SIZE]; /* The reason for a halt, or the name of the member to drain or undrain. */
+    /* The reason for a halt, the name of the member to drain or undrain, or why a switch was cancelled. */
+    char text[HALT_REASON_SIZE];
 };
 
 /* A member's own pause state, as its status report gives it. */
@@ -64,6 +70,7 @@ struct halt_drain_state {
     uint32_t was_unresumed;
     uint64_t halt_serial;
     uint64_t is_drained;
+    uint64_t shadow_mode; /* An enum shadow_mode. */
 };
 
 static inline bool pause_state_is_unpaused(enum pause_state state)

@@ -11,6 +11,7 @@
 #include "shared/proto/incident_report.h"
 #include "shared/proto/orders.h"
 #include "shared/proto/ready_reason.h"
+#include "shared/proto/shadow.h"
 
 #include <stdint.h>
 
@@ -74,6 +75,7 @@ struct msg_status_report {
     struct branch_report branch;
     struct attempt_report attempt;
     struct incident_report incident;
+    struct shadow_report shadow; /* Consensus sets this field, from rpcd's report. */
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -67,6 +67,7 @@ struct page_consensus {
      * until this monotonic time, because they would belong to a block that is never committed. The value is 0 if no
      * such last block was committed in this term. */
     uint64_t relay_opens_ms;
+    struct shadow_state shadow;
     /* ---- fields that are read less often ---- */
     uint64_t commit_index;
     uint64_t applied_index;
@@ -117,6 +118,7 @@ struct page_consensus {
     /* A quorum is paused and no reachable voter can start a sequencer, as in a halt by pausing. Only a leader sets
      * this. */
     uint64_t are_all_paused;
+    char cancelled_switch[HALT_REASON_SIZE]; /* Why the last takeover or hand-back was cancelled, or "". */
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* The part of the cluster ID that is not secret. */
     char self_addr[SERVER_ADDR_SIZE]; /* This node's advertised consensus address. */
@@ -225,6 +227,8 @@ struct page_supervisor {
     uint64_t last_takeover_wall_ms;
     uint64_t progress_deadline_ms;  /* The current progress deadline: the time that a leader has for its next block. */
     uint64_t replayed_blocks_total; /* The blocks that this node replayed to its op-node as a follower. */
+    /* The cluster has no block, but a sequencer's blocks keep raising op-node's head. */
+    uint64_t sees_uncommitted_blocks;
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes; /* The log bytes that are not yet written to standard output. */
     uint64_t is_stalled;

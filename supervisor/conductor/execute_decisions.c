@@ -71,6 +71,7 @@ static bool act(struct conductor *c, const struct decide_input *in, const struct
               LOG_U("term", c->facts.cluster.last.term));
     switch (out->action) {
     case DECIDE_START:
+        c->facts.has_own_sequencer = true;
         sequencer_start(&c->sequencer, NODE_CMD_TAKEOVER);
         return true;
     case DECIDE_ACCEPT_RUNNING:

@@ -129,7 +129,7 @@ static void answer_resumes(struct conductor *c)
 
 static bool is_barred_from_starting(const struct facts *f)
 {
-    return facts_is_paused(f) || facts_is_halted_by_order(f) || facts_is_drained(f);
+    return facts_is_paused(f) || facts_is_halted_by_order(f) || facts_is_drained(f) || facts_is_shadowing(f);
 }
 
 void operator_on_orders(struct conductor *c, const struct halt_drain_state *orders)
@@ -137,6 +137,11 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
     struct facts *f = &c->facts;
     const bool was_barred = is_barred_from_starting(f);
     f->controls.orders = *orders;
+    /* A takeover stands for the resume that a new cluster needs. */
+    if (orders->shadow_mode == SHADOW_TAKING_OVER)
+        f->controls.resumed_ns = f->now_ns;
+    if (facts_is_shadowing(f) && !was_barred)
+        sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
     /* The leader may have recorded a halt by pausing while this node was still paused, and an operator may have resumed
      * this node before that log entry arrived. Such a resume must still end the halt. */
     if (halt_is_by_pausing(orders->halt) && orders->was_unresumed != 0 &&
@@ -236,7 +241,7 @@ static int transfer_before_stopping(struct conductor *c, uint32_t verb, uint64_t
 {
     if (is_transferring(c) && c->sequencer.operation.transfer.admin_verb != 0)
         return OC_ETRANSFER;
-    if (facts_is_paused(&c->facts))
+    if (facts_is_paused(&c->facts) || facts_is_shadowing(&c->facts))
         operator_finish(c, verb, request_id, 0, "");
     else
         conductor_stop_and_transfer(c, verb, request_id);

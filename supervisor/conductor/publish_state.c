@@ -54,7 +54,8 @@ void conductor_publish_page(struct conductor *c)
     const bool is_undoubled = cluster_is_led_here(&f->cluster) && c->tenure.term.is_extra;
     s->progress_deadline_ms = (is_undoubled ? facts_first_deadline_ns(f) : facts_deadline_ns(f)) / MS_NS;
     s->replayed_blocks_total = c->sequencer.replayed_total;
-    s->wait_reason = c->wait.reason;
+    s->wait_reason = facts_is_shadowing(f) ? WAIT_NONE : c->wait.reason;
+    s->sees_uncommitted_blocks = fence_sees_uncommitted_blocks(&c->fence, f);
     if (memcmp(s, &c->published.page, sizeof *s) == 0)
         return;
     note_state(c);

@@ -216,7 +216,11 @@ void events_note_order(struct conductor *c, const struct order_command *m)
                                                         [ORDER_VERB_HALT_BY_PAUSING] = "pause",
                                                         [ORDER_VERB_END_HALT] = "resume",
                                                         [ORDER_VERB_DRAIN] = "drain",
-                                                        [ORDER_VERB_UNDRAIN] = "undrain"};
+                                                        [ORDER_VERB_UNDRAIN] = "undrain",
+                                                        [ORDER_VERB_TAKE_OVER] = "take_over",
+                                                        [ORDER_VERB_HAND_BACK] = "hand_back",
+                                                        [ORDER_VERB_IN_CHARGE] = "in_charge",
+                                                        [ORDER_VERB_GO_IN_CHARGE] = "go_in_charge"};
     struct order_command order = *m;
     if (order.verb >= ORDER_VERB_COUNT || names[order.verb] == NULL)
         return;

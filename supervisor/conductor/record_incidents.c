@@ -122,7 +122,7 @@ static uint64_t find_block_time_ms(const struct facts *f)
 static bool is_halted(const struct facts *f)
 {
     return f->controls.orders.halt > HALT_PREPARED || f->cluster.view.halt.kind > HALT_PREPARED ||
-           pause_watch_sees_halt(&f->pause_watch);
+           pause_watch_sees_halt(&f->pause_watch) || facts_is_shadowing(f);
 }
 
 static struct stall_input gather_input(const struct conductor *c)

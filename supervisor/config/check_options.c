@@ -552,6 +552,25 @@ static void find_l1_proxy(const struct check *c)
         options_warn(o, "", "HTTPS_PROXY or NO_PROXY is too long, so L1 is reached without a proxy");
 }
 
+static int check_shadow(const struct check *c)
+{
+    struct options *o = c->opts;
+    const struct url_server go = url_find_server(o->go_rpc);
+    if (*o->go_rpc == '\0')
+        return 0;
+    if (check_url(c, "shadow.go-rpc", "invalid shadow config", o->go_rpc, true) != 0)
+        return OC_ESYNTAX;
+    if (o->node_argv != NULL || o->raft_witness)
+        return FAIL_CONFIG(c, "--shadow.go-rpc needs an unmanaged op-node, which the Go op-conductor controls: drop %s",
+                           o->raft_witness ? "it on a witness" : "the op-node command");
+    if (go.port == o->rpc_port && url_host_is_loopback(go.host))
+        return FAIL_CONFIG(
+            c, "--shadow.go-rpc has the port of --rpc.port, %u: move the Go op-conductor to another port", o->rpc_port);
+    if (o->go_rpc[strlen(o->go_rpc) - 1] == '/')
+        o->go_rpc[strlen(o->go_rpc) - 1] = '\0';
+    return 0;
+}
+
 int options_check(struct options *opts, const struct given *given, char *err, size_t err_size)
 {
     struct check c = {opts, given, err, err_size};
@@ -565,7 +584,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_endpoint(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
         check_endpoint(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
         check_engine(&c) != 0 || check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 ||
-        check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
+        check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 || check_shadow(&c) != 0 ||
         options_read_l1(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
     find_l1_proxy(&c);

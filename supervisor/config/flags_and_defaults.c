@@ -52,7 +52,7 @@ const struct flag flag_table[] = {
      "Nodes that join as voters when they start, and are removed when they shut down or have been unreachable for 30 "
      "s.", TEXT_THAT(MATCHES)},
     {"raft.start-active", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
-     "Let the initial members start a new chain without waiting for conductorctl resume. Remove this flag once the "
+     "Let the initial members start a new chain without waiting for conductorctl unpause. Remove this flag once the "
      "chain is running.", FIELD(start_active)},
     {"raft.auto-rejoin", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "true",
      "Automatically add a member again after it has lost its Raft storage.", FIELD_THAT(MATCHES, auto_rejoin)},
@@ -62,7 +62,7 @@ const struct flag flag_table[] = {
      FIELD_THAT(RELOADS | MATCHES, replace_voter_after_ms)},
     {"raft.bootstrap", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "Create a single-node cluster unless this node already belongs to a cluster. The node stays paused until "
-     "conductorctl resume.", FIELD(raft_bootstrap)},
+     "conductorctl unpause.", FIELD(raft_bootstrap)},
     {"raft.witness", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "Run as a witness, which votes and replicates blocks but has no op-node and never sequences.",
      FIELD(raft_witness)},
@@ -190,6 +190,12 @@ const struct flag flag_table[] = {
      "Alternative to rpc.max-body-size in MiB, for compatibility with OKX's fork of the Go op-conductor.", TEXT},
     {"rpc.commit-timeout", FLAG_DURATION, GROUP_RPC, NEED_NO, "DURATION", "1s",
      "Timeout for committing a block, measured from the first byte of the request.", FIELD(commit_timeout_ms)},
+    {"rpc.transfer-wait", FLAG_DURATION, GROUP_RPC, NEED_NO, "DURATION", "12s",
+     "How long a leadership transfer that an RPC call requests waits for the current block. A shorter wait makes the "
+     "call return sooner, but discards that block and its flashblocks.", FIELD_THAT(RELOADS, transfer_wait_ms)},
+    {"shadow.go-rpc", FLAG_STRING, GROUP_RPC, NEED_NO, "URL", "",
+     "RPC URL of the Go op-conductor on this node. A cluster without blocks then forwards calls there and leaves op-node "
+     "alone, until conductorctl shadow take-over.", FIELD_THAT(URL_KEY, go_rpc)},
     {"rpc.admin-socket", FLAG_STRING, GROUP_RPC, NEED_NO, "PATH", "",
      "Unix socket that gives local operators full access without a token. By default it is in /run/op-conductor; an "
      "empty value disables it.", FIELD(admin_socket)},
@@ -234,7 +240,7 @@ const struct flag flag_table[] = {
      "Configuration file with OP_CONDUCTOR_* variables as NAME=VALUE lines. It is read at startup and on each reload.",
      FIELD_THAT(KEY_FILE, config_path)},
     {"paused", FLAG_BOOL, GROUP_OPERATION, NEED_NO, NULL, "false",
-     "Start paused: vote and replicate blocks, but neither start nor stop the sequencer until conductorctl resume.",
+     "Start paused: vote and replicate blocks, but neither start nor stop the sequencer until conductorctl unpause.",
      FIELD(paused)},
     {"hook.leader-change", FLAG_STRING, GROUP_OPERATION, NEED_NO, "COMMAND", "",
      "Shell command to run when the leader changes. $CONDUCTOR_LEADER contains the new leader's name.",

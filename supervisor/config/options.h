@@ -98,6 +98,8 @@ struct options {
     struct origin_list allowed_origins;
     uint64_t rpc_max_body_bytes;
     uint64_t commit_timeout_ms;
+    uint64_t transfer_wait_ms;
+    char go_rpc[CONFIG_URL_SIZE];           /* The value of --shadow.go-rpc without a trailing slash, or "". */
     char jwt_secret_path[CONFIG_PATH_SIZE]; /* The file of --rpc.jwt-secret, or "" without authentication. */
     uint32_t jwt_secret_count;
     uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES]; /* The secrets read from jwt_secret_path. */

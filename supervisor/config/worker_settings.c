@@ -61,6 +61,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     ret->window_payloads = opts->window_payloads;
     ret->window_bytes = opts->window_bytes;
     ret->retention_cap_bytes = opts->retention_cap_bytes;
+    ret->has_go_conductor = *opts->go_rpc != '\0';
     ret->max_level = opts->max_level;
 }
 
@@ -95,6 +96,7 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     ret->boost_enabled = opts->boost_enabled;
     ret->boost_next_enabled = opts->boost_next_enabled;
     ret->node_managed = opts->node_argv != NULL;
+    ret->has_go_conductor = *opts->go_rpc != '\0';
     ret->is_witness = opts->raft_witness;
 }
 
@@ -104,6 +106,7 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
     pack_common(opts, ROLE_RPCD, incarnation, sizeof *ret, &ret->common);
     pack_string(ret->node_rpc, sizeof ret->node_rpc, opts->node_rpc);
     pack_string(ret->execution_rpc, sizeof ret->execution_rpc, opts->execution_rpc);
+    pack_string(ret->go_rpc, sizeof ret->go_rpc, opts->go_rpc);
     ret->max_body_bytes = opts->rpc_max_body_bytes;
     ret->commit_timeout_ms = opts->commit_timeout_ms;
     ret->commit_hold_ms = min_u64(opts->commit_timeout_ms * 4 / 5, COMMIT_HOLD_MAX_MS);

@@ -53,6 +53,13 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
         world_fail(w, "messages between %s and %s multiply", p->host->options.server_id, to->options.server_id);
 }
 
+/* No simulated conductor has --shadow.go-rpc. */
+void peers_set_shadow_report(struct peers *p, const struct shadow_report *report)
+{
+    (void)report;
+    world_fail(p->host->world, "%s reports a Go conductor", p->host->options.server_id);
+}
+
 void peers_set_status_report(struct peers *p, const struct msg_status_report *record)
 {
     struct world *w = p->host->world;

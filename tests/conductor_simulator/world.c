@@ -209,6 +209,7 @@ static void init_host(struct world *w, unsigned index)
     snprintf(h->options.server_id, sizeof h->options.server_id, "n%u", index + 1);
     h->options.election_timeout_ms = NODE_ET_MS;
     h->options.max_deadline_ms = 30000;
+    h->options.transfer_wait_ms = 12000;
     h->options.health_interval_ms = 1000;
     h->options.unsafe_interval_ms = 5000;
     h->options.min_peer_count = 1;

@@ -74,7 +74,7 @@ int ctl_drain(const struct ctl_request *req)
     } else if (leads_paused(status, name)) {
         fprintf(stderr,
                 "conductorctl: %s is drained, but remains the leader, because it is paused. To end only that pause: "
-                "conductorctl call conductor_resume --node %s\n",
+                "conductorctl unpause --node %s\n",
                 name, name);
         code = CTL_REFUSED;
     } else if (!status->is_leader) {

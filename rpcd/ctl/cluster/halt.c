@@ -198,6 +198,12 @@ int ctl_halt(const struct ctl_request *req)
         fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED: nothing was recorded\n");
         return code;
     }
+    if (status->shadow.mode != SHADOW_OFF && !shadow_is_switching(status->shadow.mode)) {
+        fprintf(stderr,
+                "conductorctl: THE CHAIN IS NOT HALTED. Nothing was recorded\nconductorctl: " SHADOW_HALT_TEXT "\n");
+        ctl_status_free(status);
+        return CTL_REFUSED;
+    }
     char *params = cluster_make_params(req->reason != NULL ? req->reason : "", NULL, false);
     snprintf(self, sizeof self, "%s", status->node);
     const bool is_recorded = record_halt(req, self, params, leader);

@@ -1,9 +1,10 @@
-/* conductorctl pause and resume, for one node or for all. resume also ends a halt of either kind: an ordered halt, or a
- * halt by pausing. */
+/* conductorctl pause, unpause and resume, for one node or for all. The last two also end a halt by pausing, and resume
+ * an ordered halt as well. */
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
 #include <string.h>
+#include <unistd.h>
 
 /* How long resume waits for a leader. Conductors that have just started need this time for an election. */
 #define ELECTION_MS 3000
@@ -22,7 +23,7 @@ static void ask_part(struct survey *s, const char *method, bool wants_leader, lo
  * over from a paused leader. */
 static int switch_all(const struct ctl_request *req, bool is_resume, long timeout_ms)
 {
-    const char *command = is_resume ? "resume" : "pause";
+    const char *command = req->command;
     bool is_asked[CLUSTER_NODES_MAX] = {0};
     struct survey s;
     int code = survey_begin(stderr, req, &s);
@@ -112,13 +113,13 @@ static int check_sequencers(const struct ctl_request *req)
             may_sequence++;
         if (readiness != READY_PAUSED)
             continue;
-        cluster_print_line(req, "%s stays paused. To end that: conductorctl resume --node %s", s.names[i], s.names[i]);
+        cluster_print_line(req, "%s stays paused. To end that: conductorctl unpause --node %s", s.names[i], s.names[i]);
         paused++;
     }
     survey_end(&s);
     if (may_sequence == 0)
         fprintf(stderr, "conductorctl: THE CHAIN IS STILL STALLED: no voter may sequence. %s\n",
-                paused > 0 ? "Run conductorctl resume --all"
+                paused > 0 ? "Run conductorctl unpause --all"
                            : "Undrain one, or restart one that is stopped or down (see conductorctl status)");
     return may_sequence > 0 ? CTL_OK : CTL_REFUSED;
 }
@@ -151,8 +152,9 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     char text[CTL_HALT_SIZE];
     int code;
     /* If `before` is not the leader's status, this command has no way to call the leader. The leader ends a "halt by
-     * pausing" without being asked, as soon as a status report shows that a member was resumed, so wait for that. */
-    if (is_halt_by_pausing && !before->is_leader) {
+     * pausing" without being asked, as soon as a status report shows that a member was resumed, so wait for that.
+     * unpause always waits, because the call would also end a halt that somebody has just ordered. */
+    if (is_halt_by_pausing && (!before->is_leader || req->run == ctl_unpause)) {
         struct conductor_status *after = cluster_wait(req, has_no_halt, NULL, CLUSTER_SETTLE_MS);
         code = has_no_halt(after, NULL) ? CTL_OK : CTL_REFUSED;
         ctl_status_free(after);
@@ -169,13 +171,27 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     return check_sequencers(req);
 }
 
+/* An operator who names one node may mean only its pause. Scripts are not asked, because they could not answer. */
+static bool may_end_halt(const struct ctl_request *req, const struct conductor_status *status)
+{
+    char halt[CTL_HALT_SIZE], warning[CTL_HALT_SIZE + 160];
+    if (status->halt.kind != HALT_ORDERED || !req->is_node_given || req->is_yes || isatty(STDIN_FILENO) == 0)
+        return true;
+    ctl_describe_halt(&status->halt, halt, sizeof halt);
+    snprintf(warning, sizeof warning,
+             "THIS ENDS THE HALT OF THE WHOLE CHAIN: %s. To end only the node's pause, use conductorctl unpause.",
+             halt);
+    return ctl_confirm(req->command, warning, false);
+}
+
 /* Resumes one node or all nodes, and then ends any halt. This order lets a resumed leader sequence as soon as the halt
  * ends. */
 static int resume(const struct ctl_request *req, const struct conductor_status *status)
 {
     char why[ROUTE_TEXT_SIZE];
     const enum route route = route_check(status, why);
-    const bool is_halted = status->halt.kind != HALT_NONE;
+    const bool keeps_halt = status->halt.kind == HALT_ORDERED && req->run == ctl_unpause;
+    const bool is_halted = status->halt.kind != HALT_NONE && !keeps_halt;
     const bool is_cut_off = route == ROUTE_NO_LEADER || route == ROUTE_NOT_MEMBER;
     /* During a halt, refuse to resume a node that has no contact with a leader. In a "halt by pausing", one resumed
      * member ends the halt. That would happen whenever contact returns, at a time when no operator expects it. */
@@ -183,11 +199,17 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
     }
+    if (is_halted && !may_end_halt(req, status))
+        return CTL_REFUSED;
     /* If a member's supervisor hangs, its rpcd waits 20 s for it. A halt must not last that much longer. */
     const long timeout_ms = is_halted ? CALL_TIMEOUT_SHORT_MS : CALL_TIMEOUT_LONG_MS;
     const int code = req->is_all ? switch_all(req, true, timeout_ms) : switch_one(req);
     if (!is_halted) {
-        if (code == CTL_OK && is_cut_off && status->can_forward)
+        if (code == CTL_OK && keeps_halt)
+            cluster_print_line(req, "the chain stays halted. To end the halt: conductorctl resume");
+        else if (code == CTL_OK && status->shadow.mode != SHADOW_OFF)
+            cluster_print_line(req, "the Go op-conductor stays in charge");
+        else if (code == CTL_OK && is_cut_off && status->can_forward)
             fprintf(stderr,
                     "conductorctl: note: if the chain is halted, run this again on a member that knows a leader: %s\n",
                     why);
@@ -218,4 +240,9 @@ int ctl_resume(const struct ctl_request *req)
     ctl_status_free(newer);
     ctl_status_free(status);
     return code;
+}
+
+int ctl_unpause(const struct ctl_request *req)
+{
+    return ctl_resume(req);
 }

@@ -108,8 +108,16 @@ bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_s
     if (strcmp(command, "restart") == 0) {
         if (strcmp(argument, "consensus") == 0 && status->is_leader)
             APPEND(&o, "%s leads. No block is committed until it or another node is elected.", status->node);
+    } else if (strcmp(command, "shadow take-over") == 0) {
+        if (status->shadow.mode != SHADOW_OFF)
+            APPEND(&o, "This cluster will commit the chain's blocks, and will pause the Go conductors.");
+    } else if (strcmp(command, "shadow hand-back") == 0) {
+        if (status->shadow.mode == SHADOW_OFF && status->shadow.is_used)
+            APPEND(&o, "The Go op-conductor will commit the chain's blocks, and this cluster will forget its own.");
     } else if (strcmp(command, "halt") == 0) {
-        APPEND(&o, "THIS STOPS THE CHAIN. No block is committed until somebody runs conductorctl resume, even if nodes "
+        if (status->shadow.mode == SHADOW_OFF || shadow_is_switching(status->shadow.mode))
+            APPEND(&o,
+                   "THIS STOPS THE CHAIN. No block is committed until somebody runs conductorctl resume, even if nodes "
                    "restart.");
     } else if (strcmp(command, "accept-loss") == 0) {
         APPEND(&o, "Committed blocks that only the missing voters have may be reorged. Continue only if these voters "

@@ -50,12 +50,12 @@ static void print_halt(FILE *out, const struct conductor_status *s)
     if (s->halt.kind == HALT_PAUSED && sequencer != NULL) {
         fprintf(out,
                 "WARNING: %s BUILDS BLOCKS, although %s. There is no failover. To stop the chain: conductorctl halt. "
-                "To end the halt: conductorctl resume --all\n",
+                "To end the halt: conductorctl unpause --all\n",
                 sequencer, text);
         return;
     }
-    fprintf(out, "THE CHAIN IS HALTED: %s. To end the halt: conductorctl resume%s\n", text,
-            s->halt.kind == HALT_PAUSED ? " --all" : "");
+    fprintf(out, "THE CHAIN IS HALTED: %s. To end the halt: conductorctl %s\n", text,
+            s->halt.kind == HALT_PAUSED ? "unpause --all" : "resume");
     if (sequencer != NULL)
         fprintf(out,
                 "WARNING: %s still sequences, but the cluster commits none of its blocks. If this persists, call "

@@ -68,7 +68,8 @@ struct plan plan_make(const struct situation *s, const struct assessment *a)
     if (!assessment_is_exempt(a) && facts_consensus_head(f) != NULL && !a->rank.is_urgent &&
         is_block_worth_finishing(f->opts, a))
         plan.block_due_ns = a->block_due_ns;
-    if (s->sequencer.step != WAIT_NONE || !f->healthd_up || assessment_has(a, CONDS_NO_COMMANDS))
+    if (s->sequencer.step != WAIT_NONE || !f->healthd_up || facts_is_shadowing(f) ||
+        assessment_has(a, CONDS_NO_COMMANDS))
         return plan;
     plan.replay_to = find_replay_target(f, a);
     plan.may_reset = is_log_current(&f->cluster) && h->client.kind != CLIENT_AUTO &&

@@ -82,12 +82,17 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
 {
     const struct known_cluster *k = &f->cluster;
     bool is_new = k->last.fresh_bootstrap != 0, was_resumed = f->controls.resumed_ns != 0;
+    if (facts_is_shadowing(f) && f->controls.pause != PAUSE_BY_OPERATOR)
+        return (struct required_pause){PAUSE_NONE, "it shadows the Go op-conductor"};
     switch (f->controls.pause) {
     case PAUSE_NONE:
         if (k->last.is_unstarted != 0 && !was_resumed)
             return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
             return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
+        if (facts_has_found_sequencer(f) && f->node.sequencer == SEQUENCER_RUNS && !was_resumed &&
+            k->leadership == LEADERSHIP_ELSEWHERE)
+            return (struct required_pause){PAUSE_BESIDE_SEQUENCER, "its sequencer runs, but its cluster has no block"};
         /* A leader pauses when any member sees a sequencer outside the cluster. Members report that only if the cluster
          * is at risk of a split brain: it is new, has no blocks yet, or shares servers with another cluster. The pause
          * does not end when that sequencer falls silent, because the sequencer may come back. An operator must decide
@@ -102,6 +107,10 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
     case PAUSE_UNTIL_CLUSTER_STARTS:
         if (may_start_with_cluster(f) && !fence_any_member_sees_split_brain(fence, f) && !old_cluster_runs(f))
             return (struct required_pause){PAUSE_NONE, "its cluster starts"};
+        break;
+    case PAUSE_BESIDE_SEQUENCER:
+        if (facts_consensus_head(f) != NULL)
+            return (struct required_pause){PAUSE_NONE, "its cluster has a block"};
         break;
     case PAUSE_BY_OPERATOR:
         break;

@@ -16,6 +16,8 @@ static bool may_have_split_brain(const struct facts *f)
 {
     const struct msg_leadership *l = &f->cluster.last;
 
+    if (facts_is_shadowing(f))
+        return false;
     if (f->node.sequencer == SEQUENCER_RUNS && !fence_sequencer_may_be_foreign(f))
         return false;
     return !l->head_valid || l->fresh_bootstrap != 0 || l->other_cluster != OTHER_CLUSTER_NONE;
@@ -44,13 +46,14 @@ static bool have_all_members_reported(const struct facts *f, uint64_t within_ms)
 
 /* Returns whether this node's own sequencer may have built op-node's new blocks. In a new cluster, consensus may be
  * rejecting the commits of a sequencer that was already running. That sequencer then cannot raise op-node's head, so
- * the new blocks must come from another cluster. */
+ * the new blocks must come from another cluster, unless its client builds on rejected blocks. */
 static bool may_be_own_blocks(const struct facts *f)
 {
     const bool has_recent_failed_commit =
         f->progress.failed_ns != 0 && f->now_ns < f->progress.failed_ns + LIMIT_QUIET_MS * MS_NS;
 
-    if (fence_sequencer_may_be_foreign(f) && has_recent_failed_commit)
+    if (fence_sequencer_may_be_foreign(f) && has_recent_failed_commit &&
+        !op_node_has_quirk(&f->node, QUIRK_GOSSIPS_REFUSED))
         return false;
     return f->node.sequencer > SEQUENCER_IDLE;
 }
@@ -101,15 +104,17 @@ void fence_observe_node(struct fence *fence, const struct facts *f, bool is_repl
 
 /* Notes the highest head of any other member that is paused but sequences above the consensus head. That happens only
  * if an operator has started the member's sequencer by hand, because the quorum was lost or because the cluster is
- * being formed beside a running sequencer. */
+ * being formed beside a running sequencer. In the second case a resume makes no difference, because that member does
+ * not stop its sequencer before the cluster has a block. */
 void fence_observe_members(struct fence *fence, const struct facts *f)
 {
     const struct page_consensus *view = &f->cluster.view;
     uint64_t highest = 0;
     for (const struct page_server *s = NULL; (s = cluster_next_other(&f->cluster, s)) != NULL;) {
         uint64_t number = s->report.unsafe_head.number;
+        const bool is_left_running = s->report.paused || facts_consensus_head(f) == NULL;
 
-        if (has_recent_report(s) && s->report.paused && sequences_this_chain(f, s) &&
+        if (has_recent_report(s) && is_left_running && sequences_this_chain(f, s) &&
             number > max_u64(highest, view->head.number))
             highest = number;
     }
@@ -131,6 +136,12 @@ bool fence_any_member_sees_split_brain(const struct fence *fence, const struct f
         if (has_recent_report(s) && s->report.reason == READY_SPLIT_BRAIN)
             return true;
     return fence_sees_split_brain(fence, f);
+}
+
+bool fence_sees_uncommitted_blocks(const struct fence *fence, const struct facts *f)
+{
+    return facts_consensus_head(f) == NULL && !facts_is_shadowing(f) &&
+           foreign_blocks_are_arriving(&fence->foreign, f->now_ns);
 }
 
 /* ---- waits before a start ---- */

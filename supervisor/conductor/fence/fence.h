@@ -6,7 +6,9 @@
  * 1. Pause (automatic_pause.c). A new cluster stays paused until an operator resumes it, or until its initial members
  *    start together. In a cluster at risk, a leader that is not yet sequencing also pauses when a member sees a split
  *    brain, and a resume is refused while that lasts. Example: a node loses its disk and restarts with
- *    --raft.bootstrap. It elects itself immediately, and would otherwise sequence beside its old cluster.
+ *    --raft.bootstrap. It elects itself immediately, and would otherwise sequence beside its old cluster. Until a
+ *    cluster has a block, a follower also pauses instead of stopping a sequencer that it did not start. Example: the
+ *    conductors are installed beside those of another cluster, which runs the chain.
  * 2. Quiet period (fence.c, foreign_blocks.c). A block is foreign if it reaches op-node although no member can have
  *    built it and op-node did not derive it from L1. A cluster at risk starts no sequencer until op-node has received
  *    no foreign block for LIMIT_QUIET_MS. Example: an operator resumes the new cluster by mistake, while the old one is
@@ -18,7 +20,7 @@
  *
  * A cluster that is not at risk normally fails over without delay. Its leader waits only while foreign blocks raise
  * op-node's head above the consensus head. In every cluster, a start also waits while a paused member sequences by hand
- * above the consensus head.
+ * above the consensus head. A shadowing cluster needs no fence, because it cannot start a sequencer.
  *
  * The fence catches mistakes, but cannot exclude a split brain: without gossip, clusters do not see each other's
  * blocks. A block signer would not close that gap, because a second cluster has the same credentials, and op-batcher
@@ -32,7 +34,7 @@
 
 struct fence {
     struct foreign_blocks foreign;
-    /* The highest unsafe head of another member that is paused but sequences above the consensus head (0 if there is no
+    /* The highest unsafe head of another member that sequences without the cluster (0 if there is no
      * such member), and when that head last rose. */
     uint64_t manual_number, manual_ns;
 };
@@ -52,6 +54,8 @@ bool fence_sees_split_brain(const struct fence *fence, const struct facts *f);
 /* Returns whether this node's op-node is receiving the blocks of a sequencer outside the cluster, or another member
  * reports that of its own op-node. The result is false in the two cases that fence_sees_split_brain() excludes. */
 bool fence_any_member_sees_split_brain(const struct fence *fence, const struct facts *f);
+/* Returns whether the cluster has no block, although a sequencer's blocks keep raising op-node's head. */
+bool fence_sees_uncommitted_blocks(const struct fence *fence, const struct facts *f);
 /* Returns the end of the quiet period, or 0 if none is needed. In that period, a cluster starts no sequencer, and
  * watches op-node for the blocks of another cluster. If op-node has not been observed yet, the period counts from
  * `from_ns`. */

@@ -20,6 +20,8 @@ void foreign_blocks_observe(struct foreign_blocks *b, uint64_t now_ns, uint64_t 
     b->number = number;
     if (number <= derived)
         return;
+    if (b->moved_ns == 0 || now_ns > b->moved_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS)
+        b->moving_ns = now_ns;
     b->moved_ns = now_ns;
     if (now_ns < b->ours_until_ns)
         return;
@@ -34,6 +36,12 @@ bool foreign_blocks_show_split_brain(const struct foreign_blocks *b, uint64_t no
     /* The blocks from outside the cluster must have kept arriving for some time. Blocks that arrive all at once show
      * only that op-node has caught up, not that a sequencer is running. */
     return b->last_ns >= b->first_ns + LIMIT_RESPONSE_MS * MS_NS && now_ns < b->last_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS;
+}
+
+bool foreign_blocks_are_arriving(const struct foreign_blocks *b, uint64_t now_ns)
+{
+    return b->moved_ns >= b->moving_ns + LIMIT_RESPONSE_MS * MS_NS &&
+           now_ns < b->moved_ns + LIMIT_SPLIT_BRAIN_MS * MS_NS;
 }
 
 uint64_t foreign_blocks_quiet_ns(const struct foreign_blocks *b, uint64_t from_ns)

@@ -50,6 +50,7 @@ void facts_init(struct facts *f, const struct options *opts, uint64_t now_ns)
     f->now_ns = f->cluster.since_ns = f->cluster.leaderless_ns = f->rpcd.down_ns = now_ns;
     f->controls.pause = opts->paused ? PAUSE_BY_OPERATOR : PAUSE_NONE;
     f->controls.pause_state = PAUSE_STATE_INITIAL;
+    f->controls.orders.shadow_mode = *opts->go_rpc != '\0' ? SHADOW_UNCONFIRMED : SHADOW_OFF;
     f->cluster.self_id = opts->server_id;
     f->node.is_managed = opts->node_argv != NULL;
     f->node.sequencer = f->node.is_managed || opts->raft_witness ? SEQUENCER_DOWN : SEQUENCER_UNKNOWN;
@@ -167,6 +168,8 @@ void facts_read_page(struct facts *f, uint64_t building_ns)
     update_timing(f);
     if (f->cluster.view_valid)
         progress_on_page(&f->progress, &f->cluster.view, facts_first_deadline_ns(f), f->now_ns);
+    if (cluster_is_led_here(&f->cluster) && f->progress.failed_ns == f->now_ns)
+        f->has_own_sequencer = true;
     progress_on_time(&f->progress, f->timing.intervals.block_ms * MS_NS, f->now_ns);
     merge_rounds(f);
     update_deadline(f, building_ns);
@@ -333,13 +336,25 @@ struct ownership facts_ownership(const struct facts *f)
     return op_node_owner_find(&f->node.health.facts, &f->cluster.view, f->opts->server_id, f->cluster.last.leader_id);
 }
 
+bool facts_has_found_sequencer(const struct facts *f)
+{
+    const struct known_cluster *k = &f->cluster;
+    /* A sequencer that waits for genesis has no commit with which to show its leader that it belongs here. */
+    const bool may_be_foreign = k->leadership == LEADERSHIP_ELSEWHERE || f->node.health.unsafe_head.number > 0;
+    /* A node that has lost its disk must stop the sequencer that its original cluster had started. */
+    const bool is_stray = k->last.other_cluster == OTHER_CLUSTER_NEWER;
+    return facts_consensus_head(f) == NULL && !k->has_had_head && f->node.sequencer >= SEQUENCER_MAY_RUN &&
+           !f->has_own_sequencer && may_be_foreign && !is_stray;
+}
+
 bool facts_may_command(const struct facts *f)
 {
     /* A command to an op-node that has hung ever since this conductor started would take effect before anything has
      * shown which chain that op-node belongs to. */
     const bool is_unseen = !f->node.has_answered && !chain_id_is_known(&f->node.health.facts.chain) &&
                            chain_id_is_known(&f->cluster.view.chain);
-    return f->healthd_up && !is_unseen && facts_ownership(f).may_command;
+    const bool has_other_conductor = facts_is_shadowing(f) || facts_has_found_sequencer(f);
+    return f->healthd_up && !has_other_conductor && !is_unseen && facts_ownership(f).may_command;
 }
 
 static bool is_cluster_paused(const struct controls *controls)
@@ -352,9 +367,15 @@ bool facts_is_paused(const struct facts *f)
     return f->controls.pause != PAUSE_NONE || is_cluster_paused(&f->controls);
 }
 
+bool facts_is_shadowing(const struct facts *f)
+{
+    return f->controls.orders.shadow_mode != SHADOW_OFF;
+}
+
 bool facts_is_halted(const struct facts *f)
 {
-    return facts_is_halted_by_order(f) || is_cluster_paused(&f->controls) || pause_watch_sees_halt(&f->pause_watch);
+    return facts_is_halted_by_order(f) || is_cluster_paused(&f->controls) || pause_watch_sees_halt(&f->pause_watch) ||
+           facts_is_shadowing(f);
 }
 
 bool facts_is_halted_by_order(const struct facts *f)
@@ -378,5 +399,5 @@ enum pause_state facts_pause_state(const struct facts *f)
 
 bool facts_is_manual(const struct facts *f)
 {
-    return facts_is_paused(f) || f->controls.stopped;
+    return facts_is_paused(f) || f->controls.stopped || facts_is_shadowing(f) || facts_has_found_sequencer(f);
 }

@@ -23,6 +23,8 @@ enum pause {
     PAUSE_BY_FENCE,    /* The cluster is new, or the split-brain fence has seen another sequencer. */
     /* This initial member waits for its cluster to form and to start the chain. */
     PAUSE_UNTIL_CLUSTER_STARTS,
+    /* This follower has found its sequencer running, and waits until its cluster has a block. */
+    PAUSE_BESIDE_SEQUENCER,
 };
 
 /* The state that operators' commands, the split-brain fence and a shutdown have set on this node. */
@@ -52,6 +54,8 @@ struct facts {
     const struct options *opts;
     uint64_t now_ns, wall_ms; /* The monotonic and wall clock times of the input being handled. */
     bool healthd_up;
+    /* This conductor has started its sequencer, or has led while that sequencer tried to commit to it. */
+    bool has_own_sequencer;
     struct controls controls;
     struct known_cluster cluster;
     struct pause_watch pause_watch;
@@ -120,8 +124,13 @@ uint64_t facts_min_safe_head(const struct facts *f);
 /* Returns whether op-node builds nothing because it has reached --sequencer.max-safe-lag. */
 bool facts_is_at_safe_lag(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
-/* Returns whether commands may be sent to op-node. That requires that healthd is running, and that op-node is neither
- * on another chain nor shared with another member that leads (op_node_owner.h). */
+/* Returns whether this cluster has no block, and op-node runs a sequencer that may be somebody else's. For example, the
+ * conductors are on trial beside those of another cluster, which runs the chain. A resume does not change the result.
+ */
+bool facts_has_found_sequencer(const struct facts *f);
+/* Returns whether commands may be sent to op-node. That requires that healthd is running, that no other conductor may
+ * control op-node, and that op-node is neither on another chain nor shared with another member that leads
+ * (op_node_owner.h). */
 bool facts_may_command(const struct facts *f);
 /* Returns whether another member has objected to this term's blocks for LIMIT_L1_NOTICE_MS (attempt_report.h). A leader
  * that does not reach every voter can lack the quorum that would prove an L1 reorg or its own wrong clock to it. */
@@ -131,15 +140,18 @@ bool facts_has_lasting_objection(const struct facts *f);
 bool facts_is_current(const struct facts *f);
 /* Returns whether this node is paused, either locally or because the Raft log holds a halt by pausing. */
 bool facts_is_paused(const struct facts *f);
-/* Returns whether the chain is halted, by an ordered halt or by pausing. */
+/* Returns whether the Go op-conductor is in charge, or a takeover or hand-back is in progress. */
+bool facts_is_shadowing(const struct facts *f);
+/* Returns whether no block is expected of this cluster: it is halted, by an ordered halt or by pausing, or shadowing.
+ */
 bool facts_is_halted(const struct facts *f);
 /* Returns whether the chain is under an ordered halt, so that consensus accepts no commit. */
 bool facts_is_halted_by_order(const struct facts *f);
 bool facts_is_drained(const struct facts *f);
 /* Returns the pause state for this node's status report. */
 enum pause_state facts_pause_state(const struct facts *f);
-/* Returns whether the conductor is paused or stopped, so that starting and stopping the sequencer is up to an
- * operator. */
+/* Returns whether starting and stopping the sequencer is up to others, because the conductor is paused, stopped or
+ * shadowing, or has found that sequencer running. */
 bool facts_is_manual(const struct facts *f);
 
 #endif

@@ -187,6 +187,8 @@ bool last_block_step_check_deadline(struct sequencer *q)
     uint64_t wait_ns = facts_deadline_ns(q->facts);
     if (sequencer_transfer_is_requested(q))
         wait_ns = min_u64(wait_ns, LIMIT_RECOVERY_MS * MS_NS);
+    if (q->operation.transfer.admin_verb == ADMIN_TRANSFER || q->operation.transfer.admin_verb == ADMIN_TRANSFER_TO)
+        wait_ns = min_u64(wait_ns, q->facts->opts->transfer_wait_ms * MS_NS);
     q->operation.deadline_ns = q->operation.begun_ns + wait_ns;
     if (q->facts->now_ns < min_u64(q->plan.block_due_ns, q->operation.deadline_ns))
         return false;

@@ -12,6 +12,7 @@ foreach(test access/access rpc/jsonrpc rpc/client_queue methods/commit_calls sta
   oc_add_unit_test(rpcd_${name} SOURCES ${test}_test.c LIBS oc_rpcd)
 endforeach()
 oc_add_unit_test(rpcd_forwarded_call SOURCES access/forwarded_call_test.c LIBS oc_rpcd)
+oc_add_unit_test(rpcd_inspect_request SOURCES shadow/inspect_request_test.c LIBS oc_rpcd)
 oc_add_unit_test(rpcd_events_json SOURCES status/events_json_test.c LIBS oc_rpcd PkgConfig::CJSON)
 oc_add_unit_test(rpcd_batch SOURCES batch_test.c http_helper.c LIBS oc_rpcd)
 oc_add_unit_test(ctl_commands SOURCES ctl/conductorctl_test.c LIBS oc_ctl)

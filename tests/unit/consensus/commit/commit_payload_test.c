@@ -4,6 +4,7 @@
 #include "consensus/core/leader_view.h"
 #include "consensus/core/log_wait.h"
 #include "consensus/rewind/move_head.h"
+#include "consensus/shadow/switch_control.h"
 #include "consensus/transfer/last_block.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -51,6 +52,13 @@ unsigned core_level(const struct core *core)
 {
     (void)core;
     return 5;
+}
+
+struct shadow_state shadow_find_state(const struct core *core, const struct shadow *shadow, uint64_t *ret_go_number)
+{
+    (void)core, (void)shadow;
+    *ret_go_number = 0;
+    return (struct shadow_state){SHADOW_OFF, 0};
 }
 
 int core_check_leader(const struct core *core)

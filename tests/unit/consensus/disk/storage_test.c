@@ -85,9 +85,13 @@ static void refuses_what_is_not_ours(void **state)
     assert_int_equal(unlink(file_path(f, "meta")), 0);
     close(open(file_path(f, "raft-log.db"), O_CREAT | O_WRONLY, 0600));
     assert_int_equal(fixture_open(f), OC_ECONFLICT);
-    assert_non_null(strstr(f->text, "raft-log.db"));
+    assert_non_null(strstr(f->text, "storage of the Go op-conductor"));
+    assert_int_equal(unlink(file_path(f, "raft-log.db")), 0);
+    close(open(file_path(f, "notes.txt"), O_CREAT | O_WRONLY, 0600));
+    assert_int_equal(fixture_open(f), OC_ECONFLICT);
+    assert_non_null(strstr(f->text, "notes.txt"));
     if (geteuid() != 0) {
-        assert_int_equal(unlink(file_path(f, "raft-log.db")), 0);
+        assert_int_equal(unlink(file_path(f, "notes.txt")), 0);
         assert_int_equal(unlink(file_path(f, "lock")), 0);
         assert_int_equal(chmod(f->dir, 0500), 0);
         assert_int_equal(fixture_open(f), -EACCES);

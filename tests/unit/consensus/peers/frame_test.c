@@ -322,8 +322,8 @@ static void a_status_report_carries_every_fact(void **state)
 }
 
 /* What a status report has beyond those of release 0.3.0. */
-#define AFTER_ENDPOINT_BYTES                                                                                           \
-    (sizeof(struct branch_report) + sizeof(struct attempt_report) + sizeof(struct incident_report))
+#define AFTER_ATTEMPT_BYTES (sizeof(struct incident_report) + sizeof(struct shadow_report))
+#define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report) + AFTER_ATTEMPT_BYTES)
 
 /* Fails if struct failover_report gets a field that frame.c does not know. */
 static void a_status_report_carries_the_failover_report(void **state)
@@ -361,8 +361,7 @@ static void a_status_report_carries_the_attempt(void **state)
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.attempt, &attempt, sizeof attempt);
-    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.incident - sizeof attempt, &got),
-                     0);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - AFTER_ATTEMPT_BYTES - sizeof attempt, &got), 0);
     assert_memory_equal(&got.report.attempt, &none, sizeof none);
     sent.report.attempt.result = ATTEMPT_RESULT_COUNT; /* a value of a later release */
     frame_put_report(&out, &sent);
@@ -405,8 +404,20 @@ static void a_status_report_carries_the_incident_report(void **state)
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.incident, &sent.report.incident, sizeof sent.report.incident);
-    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.incident, &got), 0);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - AFTER_ATTEMPT_BYTES, &got), 0);
     assert_int_equal(got.report.incident.basis, STALL_BASIS_NONE);
+}
+
+static void a_status_report_carries_the_shadow_report(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true, .report.shadow = {GO_PAUSED, 1, 3, 1, 5, 6, 7, 8, 9, 1}}, got;
+    (void)state;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.shadow, &sent.report.shadow, sizeof sent.report.shadow);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.shadow, &got), 0);
+    assert_int_equal(got.report.shadow.go_state, GO_NOT_CONFIGURED);
 }
 
 int main(void)
@@ -428,6 +439,7 @@ int main(void)
         cmocka_unit_test(a_status_report_carries_the_endpoint_report),
         cmocka_unit_test(a_status_report_carries_the_branch_report),
         cmocka_unit_test(a_status_report_carries_the_incident_report),
+        cmocka_unit_test(a_status_report_carries_the_shadow_report),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -237,6 +237,19 @@ static void not_while_not_leading(void **state)
 }
 
 /* A server that lost its disk may form a cluster of its own beside the old one, whose sequencer still runs there. */
+static void a_takeover_begins_above_the_blocks_of_go(void **state)
+{
+    (void)state;
+    make_chain(0, false);
+    struct payload_input in = question(FIRST, 1, 1);
+    in.is_new_cluster = true;
+    for (in.shadow = SHADOW_UNCONFIRMED; in.shadow < SHADOW_MODE_COUNT; in.shadow++)
+        assert_int_equal(ask(&in).action, in.shadow == SHADOW_FIRST_BLOCK ? PAYLOAD_EXTEND : PAYLOAD_REJECT);
+    in.shadow = SHADOW_FIRST_BLOCK;
+    in.go_number = FIRST;
+    assert_int_equal(ask(&in).action, PAYLOAD_REJECT);
+}
+
 static void a_new_cluster_rejects_the_blocks_of_another_one(void **state)
 {
     (void)state;
@@ -412,6 +425,7 @@ int main(void)
         cmocka_unit_test_setup(gaps_and_other_branches, setup),
         cmocka_unit_test_setup(a_block_on_discarded_ones_is_no_mere_gap, setup),
         cmocka_unit_test_setup(the_first_head, setup),
+        cmocka_unit_test_setup(a_takeover_begins_above_the_blocks_of_go, setup),
         cmocka_unit_test_setup(a_new_cluster_rejects_the_blocks_of_another_one, setup),
         cmocka_unit_test_setup(not_while_not_leading, setup),
         cmocka_unit_test_setup(a_halt_refuses_all_that_is_new, setup),

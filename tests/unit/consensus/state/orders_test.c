@@ -63,7 +63,8 @@ static void drains_go_by_name(void **state)
 static struct entry *seal(const struct orders *o)
 {
     struct entry *e = proposal_entry_new_orders(o);
-    proposal_entry_seal(e, &(struct proposal){.kind = PROPOSAL_ORDERS});
+    proposal_entry_seal(e,
+                        &(struct proposal){.kind = orders_have_control(o) ? PROPOSAL_SHADOW_ORDERS : PROPOSAL_ORDERS});
     return e;
 }
 
@@ -82,7 +83,7 @@ static void faulty_entries_change_nothing(void **state)
         {offsetof(struct orders, last) - 1, 'x'},
         {offsetof(struct orders, last.verb), ORDER_VERB_COUNT},
         {offsetof(struct orders, last.by) + WHO_SIZE - 1, 'x'},
-        {sizeof(struct orders) - 1, 'x'},
+        {offsetof(struct orders, control) - 1, 'x'},
     };
     struct orders o = {0};
     struct state_machine *w = state_new(4, 1 << 20);
@@ -147,6 +148,40 @@ static void snapshots_have_the_orders(void **state)
     }
 }
 
+static void enter_phase(struct state_machine *w, uint64_t index, struct orders *o, enum control_phase phase)
+{
+    orders_enter_phase(o, phase, &(struct order_command){.verb = ORDER_VERB_NOOP});
+    apply(w, index, seal(o), PROPOSAL_ORDERS_ONLY);
+}
+
+/* A follower that missed a hand-back still has the old blocks, and must accept a snapshot without them. */
+static void a_hand_back_discards_the_blocks(void **state)
+{
+    struct state_machine *w = state_new(4, 1 << 20), *follower = state_new(4, 1 << 20);
+    const enum control_phase phases[] = {CONTROL_OWN, CONTROL_GO, CONTROL_OWN};
+    struct orders o = {0};
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        const uint64_t number = 100 * (uint64_t)(i + 1);
+        enter_phase(w, 10 * (uint64_t)i + 1, &o, phases[i]);
+        assert_null(state_head(w));
+        if (phases[i] == CONTROL_OWN)
+            apply(w, 10 * (uint64_t)i + 2,
+                  make_proposal(PROPOSAL_EXTEND, NULL, make_block(number, 1), make_block(number - 1, 1).hash, 8),
+                  PROPOSAL_ACCEPTED);
+        struct snapshot *s = save(w);
+        assert_int_equal(state_snapshot_level(s), LEVEL_SHADOW);
+        assert_int_equal(state_snapshot_check(follower, s), 0);
+        assert_int_equal(state_snapshot_restore(follower, s), 0);
+        assert_memory_equal(state_orders(follower), &o, sizeof o);
+        assert_int_equal(window_count(&follower->window), phases[i] == CONTROL_OWN);
+        snapshot_unref(s);
+    }
+    assert_int_equal(state_head(follower)->number, 300);
+    state_free(w);
+    state_free(follower);
+}
+
 static void an_ordered_halt_does_not_inherit_the_serial_of_a_prepared_one(void **state)
 {
     struct orders o = {0};
@@ -163,7 +198,7 @@ static bool is_readable(struct orders o)
 {
     uint8_t bytes[sizeof o];
     orders_write(&o, bytes);
-    return orders_read(bytes, &o);
+    return orders_read(bytes, orders_have_control(&o), &o);
 }
 
 /* A halt with serial 0 would be ended by every member's report, and the last serial would wrap around. */
@@ -175,6 +210,16 @@ static void unusable_serials_are_rejected(void **state)
     assert_false(is_readable((struct orders){.serial = UINT64_MAX}));
 }
 
+static void an_impossible_phase_is_rejected(void **state)
+{
+    (void)state;
+    assert_true(is_readable((struct orders){.serial = 2, .control = {.phase = CONTROL_GO, .serial = 2}}));
+    assert_false(is_readable((struct orders){.serial = 2, .control = {.phase = CONTROL_PHASE_COUNT, .serial = 2}}));
+    assert_false(is_readable((struct orders){.serial = 2, .control = {.phase = CONTROL_GO}}));
+    assert_false(is_readable((struct orders){.serial = 2, .control = {.phase = CONTROL_GO, .serial = 3}}));
+    assert_false(is_readable((struct orders){.serial = 2, .last = {.verb = ORDER_VERB_TAKE_OVER}}));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,8 +227,10 @@ int main(void)
         cmocka_unit_test(drains_go_by_name),
         cmocka_unit_test(faulty_entries_change_nothing),
         cmocka_unit_test(snapshots_have_the_orders),
+        cmocka_unit_test(a_hand_back_discards_the_blocks),
         cmocka_unit_test(an_ordered_halt_does_not_inherit_the_serial_of_a_prepared_one),
         cmocka_unit_test(unusable_serials_are_rejected),
+        cmocka_unit_test(an_impossible_phase_is_rejected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

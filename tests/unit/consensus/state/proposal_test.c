@@ -80,7 +80,7 @@ static void malformed_ones_are_invalid(void **state)
     p = example(PROPOSAL_SET_CHAIN_ID);
     p.reason = REWIND_OPERATOR;
     assert_int_equal(offer_bare(&p), PROPOSAL_INVALID);
-    p.kind = PROPOSAL_ORDERS + 1;
+    p.kind = PROPOSAL_KIND_HIGHEST + 1;
     assert_int_equal(offer_bare(&p), PROPOSAL_TOO_NEW);
 }
 

@@ -104,7 +104,7 @@ static void an_entry_of_a_later_release_is_not_taken_for_corrupt(void **state)
         const char *text;
     } rows[] = {
         {VERSION_AT, PROPOSAL_VERSION + 1, "has version"},
-        {KIND_AT, PROPOSAL_ORDERS + 1, "has kind"},
+        {KIND_AT, PROPOSAL_KIND_HIGHEST + 1, "has kind"},
         {PROPOSAL_HEADER_BYTES + VERSION_AT, PAYLOAD_RECORD_V2 + 1, "has a record of version"},
         {VERSION_AT, 0, NULL},
     };

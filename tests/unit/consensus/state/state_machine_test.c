@@ -128,7 +128,7 @@ static struct entry *make_random(const struct state_machine *w, uint64_t random,
                            REWIND_L1_REORG);
     struct entry *e = make_adopt(expected, make_block(random >> 24 & 255, fork));
     if (random >> 32 & 1)
-        entry_payload(e)[6] = PROPOSAL_ORDERS + 1; /* a kind that is not known yet */
+        entry_payload(e)[6] = PROPOSAL_KIND_HIGHEST + 1; /* a kind that is not known yet */
     return e;
 }
 
@@ -351,7 +351,7 @@ static void an_entry_of_a_later_version_is_not_corrupt(void **state)
         {4, PROPOSAL_VERSION + 1, OC_EVERSION, PROPOSAL_TOO_NEW},
         {6, 0, OC_ECORRUPT, PROPOSAL_INVALID},               /* the kind */
         {6, PROPOSAL_REWIND, OC_ECORRUPT, PROPOSAL_INVALID}, /* which has no record */
-        {6, PROPOSAL_ORDERS + 1, OC_EVERSION, PROPOSAL_TOO_NEW},
+        {6, PROPOSAL_KIND_HIGHEST + 1, OC_EVERSION, PROPOSAL_TOO_NEW},
         {PROPOSAL_HEADER_BYTES, 0, OC_ECORRUPT, PROPOSAL_INVALID},
         {PROPOSAL_HEADER_BYTES + 4, PAYLOAD_RECORD_V2 + 1, OC_EVERSION, PROPOSAL_TOO_NEW}, /* the record's version */
     };

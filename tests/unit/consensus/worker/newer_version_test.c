@@ -158,7 +158,7 @@ static void a_newer_entry_stops_the_worker(void **state)
     static const struct {
         size_t at;
         uint8_t value;
-    } rows[] = {{VERSION_AT, PROPOSAL_VERSION + 1}, {KIND_AT, PROPOSAL_ORDERS + 1}};
+    } rows[] = {{VERSION_AT, PROPOSAL_VERSION + 1}, {KIND_AT, PROPOSAL_KIND_HIGHEST + 1}};
     (void)state;
     for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         write_log(&cluster.nodes[1 + i], rows[i].at, rows[i].value, 0);
@@ -173,7 +173,7 @@ static void no_state_goes_past_a_later_entry(void **state)
 {
     struct driver_recovered recovered;
     (void)state;
-    write_log(&cluster.nodes[0], KIND_AT, PROPOSAL_ORDERS + 1, 100); /* a snapshot would be due */
+    write_log(&cluster.nodes[0], KIND_AT, PROPOSAL_KIND_HIGHEST + 1, 100); /* a snapshot would be due */
     node_spawn(&cluster, 0, false);
     assert_int_equal(node_wait_exit(&cluster, 0, WAIT_MS), WORKER_EXIT_CONFIG);
     struct storage *s = open_log(&cluster.nodes[0], false, &recovered);

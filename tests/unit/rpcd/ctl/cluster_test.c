@@ -179,7 +179,7 @@ static void why_the_leader_is_not_reached(void **state)
 static void status_says_what_a_halt_means(void **state)
 {
     static const char *const rows[][3] = {
-        {ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"), "To end the halt: conductorctl resume --all", "WARNING"},
+        {ALL_PAUSED(LED_BY("a") ",'halt':{'kind':'paused'}"), "To end the halt: conductorctl unpause --all", "WARNING"},
         {ALL_PAUSED(RUNS ",'halt':{'kind':'paused'}"), "a BUILDS BLOCKS", "IS HALTED"},
         {ALL_READY(RUNS ",'halt':{'kind':'ordered'}"), "a still sequences", "--all"},
         {ALL_READY(FOLLOWS("") ",'outside':'it was removed'"), "this node is not a member", "WARNING"},

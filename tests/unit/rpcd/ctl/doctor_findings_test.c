@@ -127,7 +127,7 @@ static void a_halt_is_named_and_nobody_is_blamed(void **state)
            "halted since 2023-11-14 22:13:20 UTC, by ann: an?exploit; when the chain may continue, run conductorctl "
            "resume");
     assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
-    expect("{" OLD PAUSE SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}", "halt", "resume --all");
+    expect("{" OLD PAUSE SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}", "halt", "unpause --all");
     expect("{" OLD SERVERS(READY("a"), READY("b"), FAILING("c", "'safe_lag'")) "}", "health flashblocks leader ready",
            "unsafe_lag");
 }
@@ -143,7 +143,7 @@ static void a_halt_hides_no_other_fault(void **state)
     expect("{" OLD HALT "'paused':true," SERVERS(PAUSED("a"), READY("b"), READY("c")) "}", "halt paused", "an?exploit");
     for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++)
         if (strcmp(f->check, "paused") == 0)
-            expect_part(f->fix, "only the pause, run conductorctl call conductor_resume");
+            expect_part(f->fix, "the pause, run conductorctl unpause");
     /* A sequencer that was started by hand makes blocks due. */
     expect("{" WELL PAUSE SERVERS(PAUSED("a"), SEQUENCING("b", "paused"), PAUSED("c")) "}", "halt",
            "b sequences without them");
@@ -177,8 +177,8 @@ static void what_holds_the_chain_is_the_next_step(void **state)
     expect("{'node':'a','health_reason':'ok'," SERVERS(DRAINED("a"), SILENT("b"), SILENT("c")) "}",
            "drained leader quorum successor contact contact", "1 of 3 voters");
     expect("{" OLD SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}",
-           "all-paused health flashblocks successor ready ready", "resume --all");
-    expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), PAUSED("c")) "}", "ready", "resume --node c");
+           "all-paused health flashblocks successor ready ready", "unpause --all");
+    expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), PAUSED("c")) "}", "ready", "unpause --node c");
     expect("{" WELL "'level':4,'highest_level':4," SERVERS(READY("a"), SEQUENCING("b", "ready"),
                                                            VOTER("c", ",'level':2", "'ready_reason':'ready'")) "}",
            "level", "c supports only feature level 2, but the cluster already uses level 4");

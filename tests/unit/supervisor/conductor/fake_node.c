@@ -120,6 +120,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
     f->opts.health_interval_ms = 1000;
     f->opts.election_timeout_ms = 300;
     f->opts.max_deadline_ms = 30000;
+    f->opts.transfer_wait_ms = 12000;
     f->opts.window_payloads = 64;
     f->opts.window_bytes = 64 << 20;
     f->argv[0] = (char *)"op-node";

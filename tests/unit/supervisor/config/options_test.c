@@ -133,6 +133,8 @@ static const struct value_case value_cases[] = {
     {"rpc.max-body-size", "0x100000", "64MiB", NULL},
     {"rpc.http-body-limit-mb", "64", "64MB", NULL},
     {"rpc.commit-timeout", "900ms", "900", NULL},
+    {"rpc.transfer-wait", "200ms", "200", NULL},
+    {"shadow.go-rpc", "http://127.0.0.1:8558", NULL, NULL},
     {"rpc.admin-socket", "/run/x/admin.sock", NULL, NULL},
     {"rpc.jwt-secret", JWT_SECRET_FILE, NULL, NULL},
     {"rpc.tls.cert", "/tls/rpc.crt", NULL, "--rpc.tls.key=/tls/rpc.key"},
