@@ -23,7 +23,7 @@ x-sequencer: &sequencer
 
 x-conductor: &conductor
   OP_CONDUCTOR_RAFT_INITIAL_MEMBERS: sequencer-1=sequencer-1:50050,sequencer-2=sequencer-2:50050,sequencer-3=sequencer-3:50050
-  # Only for a new chain. Without it, the new cluster waits for conductorctl resume.
+  # Only for a new chain. Without it, the new cluster waits for conductorctl unpause.
   OP_CONDUCTOR_RAFT_START_ACTIVE: "true"
   OP_CONDUCTOR_CONSENSUS_ADDR: 0.0.0.0
   OP_CONDUCTOR_CONSENSUS_PORT: "50050"

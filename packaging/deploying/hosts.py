@@ -92,6 +92,10 @@ class Host:
         return bool(self.status.get("sequencer_active"))
 
     @property
+    def is_shadowing(self) -> bool:
+        return bool((self.status.get("shadow") or {}).get("mode", "off") != "off")
+
+    @property
     def head(self) -> int:
         return int((self.status.get("unsafe_head") or {}).get("number", 0))
 

@@ -132,7 +132,7 @@ def joins_as_voter(host: Host, hosts: list[Host]) -> bool:
 def choose_next(left: list[Host], hosts: list[Host]) -> Host:
     """First those that the cluster does without already, and the leader last."""
     voters = [name for name, member in find_members(hosts).items() if member.is_voter]
-    return min(left, key=lambda host: (host.is_well, host.leader == host.name, host.name in voters,
+    return min(left, key=lambda host: (host.is_shadowing and host.sequences, host.is_well, host.leader == host.name, host.name in voters,
                                        host.reason != "held_down"))
 
 
@@ -143,6 +143,8 @@ def find_successors(host: Host, hosts: list[Host]) -> list[str]:
 
 def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
     members = find_members(hosts)
+    if host.is_shadowing and host.sequences:
+        return "the Go op-conductor sequences there. Transfer its leadership (docs/migrate.md)"
     if not members:  # If there has been no leader all along, the new settings may be the cure.
         return "there is no leader" if had_leader else ""
     if host.name not in members or not (host.leader or members[host.name].is_alive):

@@ -288,5 +288,7 @@ def describe_members(hosts: list[Host]) -> None:
 def explain_halt_or_pause(hosts: list[Host]) -> None:
     if any(host.status.get("halt") for host in hosts):
         say("the chain is halted: sudo conductorctl status says why")
+    elif any(host.is_shadowing for host in hosts):
+        say("the Go op-conductor is in charge. For the next steps, see docs/migrate.md")
     elif all(host.reason in ("paused", "witness") for host in hosts):
-        say("the cluster is paused. To start the chain, run on one host: sudo conductorctl resume")
+        say("the cluster is paused. To start the chain, run on one host: sudo conductorctl unpause")

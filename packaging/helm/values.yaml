@@ -12,7 +12,7 @@ imagePullSecrets: []
 # The number of members: 3 or 5. Scaling does not restart the existing pods.
 replicas: 3
 
-# Set this only for a new chain. The cluster then starts sequencing without "conductorctl resume".
+# Set this only for a new chain. The cluster then starts sequencing without "conductorctl unpause".
 startActive: false
 
 # Flags of op-conductor (docs/configuration.md). They override those that the chart sets.

@@ -158,13 +158,15 @@ start_service() {
     done
 }
 
+# conductor_leader would not do, because it is false while the Go op-conductor is in charge.
+leads_at() { ctl --rpc "$1" call conductor_status '[]' 2> /dev/null | tr -d ' \t\n' | grep -qF '"leader_ready":true'; }
 # The leader's RPC: the member itself if it leads, else the host that it names, on the same port.
 leader_rpc() {
-    if [ "$(ctl --rpc "$1" call conductor_leader '[]' 2> /dev/null)" = true ]; then printf '%s' "$1"; return; fi
+    if leads_at "$1"; then printf '%s' "$1"; return; fi
     address=$(ctl --rpc "$1" leader 2> /dev/null | sed -n 's/^[^ ]* //p')
     [ -n "$address" ] && [ "$address" != - ] || return 1
     url=http://${address%:*}:${1##*:}
-    [ "$(ctl --rpc "$url" call conductor_leader '[]' 2> /dev/null)" = true ] && printf '%s' "$url"
+    leads_at "$url" && printf '%s' "$url"
 }
 # HOST:PORT at which the others reach this node, chosen as the conductor does. The listen address may be a wildcard.
 own_address() {
@@ -210,6 +212,11 @@ has_come_up() {
     fi
 }
 wait_for_node() {
+    if [ $is_new -eq 1 ] && [ -n "$(configured SHADOW_GO_RPC)" ]; then
+        say "$ID runs, and leaves op-node to the Go op-conductor. Continue with docs/migrate.md"
+        look
+        return
+    fi
     if [ $is_new -eq 1 ] && [ -z "$NODE_COMMAND" ] && [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RAFT_WITNESS)" != true ]; then
         say "$ID runs. op-node takes part when it is started like this (sudo conductorctl token node prints TOKEN):"
         say "    OP_NODE_CONDUCTOR_RPC=http://any:TOKEN@127.0.0.1:$RPC_PORT op-node --sequencer.enabled --sequencer.stopped --rpc.enable-admin --conductor.enabled ..."
@@ -238,7 +245,7 @@ explain_halt_or_pause() {
         say "the chain is halted: sudo conductorctl status says why"
     elif [ $is_new -eq 1 ] && [ "$(configured RAFT_START_ACTIVE)" != true ] && [ "$(text_of paused)" = true ]; then
         # A machine that replaces a member looks like part of a new cluster until it has received the log.
-        say "a new cluster starts paused: when all members run, and sudo conductorctl status shows no halt, run on one of them: sudo conductorctl resume"
+        say "a new cluster starts paused: when all members run, and sudo conductorctl status shows no halt, run on one of them: sudo conductorctl unpause"
     fi
 }
 name_next_steps() {
@@ -249,6 +256,8 @@ name_next_steps() {
         [ -z "$KEYS" ] || [ ! -e "$KEYS/ca.key" ] || say "keep one copy of $KEYS in a safe place, for new machines. This one no longer needs it"
         return
     fi
+    # Without this setting, the next machine's conductor would not forward to Go.
+    [ -z "$(configured SHADOW_GO_RPC)" ] || say "give the next machine the same ports, and --set shadow.go-rpc"
     with_package=${deb:+ --deb ${deb##*/}}${rpm:+ --rpm ${rpm##*/}}
     say "on the next machine, which must reach TCP ports $CONSENSUS_PORT and $RPC_PORT here, run:"
     if [ -n "$(configured CONSENSUS_TLS_CA)" ]; then

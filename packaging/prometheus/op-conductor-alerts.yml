@@ -397,7 +397,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has been paused for 30 minutes"
-          description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl resume` there when maintenance is finished."
+          description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
           runbook: docs/runbooks.md#opconductorpaused
 
       - alert: OpConductorDrained

@@ -44,9 +44,9 @@ def deploy_says(halt_kind):
 if __name__ == "__main__":
     for kind in ("ordered", "paused"):
         for said in (installer_says(kind), installer_says(kind, is_new=False), deploy_says(kind)):
-            assert "the chain is halted" in said and "resume" not in said, said
-    assert "conductorctl resume" in deploy_says(None)
-    assert "resume" not in installer_says(None, is_new=False)
+            assert "the chain is halted" in said and "resume" not in said and "unpause" not in said, said
+    assert "conductorctl unpause" in deploy_says(None)
+    assert "unpause" not in installer_says(None, is_new=False)
     # These two cannot know whether there is a halt.
     for said in (installer_says(None), (PACKAGING / "helm/templates/NOTES.txt").read_text()):
-        assert "conductorctl resume" in said and "halt" in said and "is halted" not in said, said
+        assert "conductorctl unpause" in said and "halt" in said and "is halted" not in said, said

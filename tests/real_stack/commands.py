@@ -217,6 +217,14 @@ class Commands:
             --config={self.file(f"config-{n}")}
             --rpc.admin-socket={self.file(f"admin-{n}.sock")} {"-- " + self.node(n) if self.is_managed(n) else ""}"""
 
+    def ours(self, n, extra):
+        """Our conductor beside a Go one, which is the part "con". go_hosts.py supplies the ports."""
+        return f"""{shlex.quote(str(self.bin_dir / "op-conductor"))} --consensus.addr=127.0.0.1 --raft.server.id=seq-{n}
+            --raft.storage.dir={self.file(f"data/ours-{n}")} --node.rpc={url("node", n)} --execution.rpc={url("el", n)}
+            --healthcheck.interval=1 --healthcheck.unsafe-interval={self.s.unsafe_interval}
+            --healthcheck.min-peer-count=1 --rpc.addr=127.0.0.1 --rpc.admin-socket={self.file(f"admin-{n}.sock")}
+            --log.format=logfmtms {extra}"""
+
     def batcher(self, _):
         proxies = ",".join(self.conductor_url(n, "batcher") for n in SEQUENCERS)
         return f"""env SSL_CERT_FILE=tls/rpc/ca.crt {self.program("op-batcher")} --l1-eth-rpc={url("l1")}

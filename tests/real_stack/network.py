@@ -17,7 +17,8 @@ FIRST_PORT = 21000
 PORTS = {"l1": 0, "l1_engine": 1, "beacon": 2, "batcher": 3, "proxy": 4, "proxy_metrics": 5, "l1_gate": 10, "el": 20,
          "builder": 25, "engine": 30, "builder_engine": 35, "el_p2p": 40, "builder_p2p": 45, "node": 50,
          "builder_ws": 55, "node_p2p": 60, "boost_ws": 65, "con": 70, "relay": 75, "raft": 80, "boost": 90,
-         "boost_debug": 95, "engine_proxy": 100, "signer": 105, "haproxy": 110}
+         "boost_debug": 95, "engine_proxy": 100, "signer": 105, "haproxy": 110, "spare": 120, "moved_go": 125,
+         "own_raft": 130}
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SIOCSIFFLAGS, SIOCSIFADDR, IFF_UP = 0x8914, 0x8916, 1
 NO_ANSWER = (OSError, ValueError, http.client.HTTPException)

@@ -4,7 +4,7 @@ import re
 
 SAYS = {"started": "Sequencer has been started", "asked_to_reset": "manually reset",
         "resets": "Deriver system is resetting", "has_reset": "Reset of Engine is completed",
-        "sealed": "Sequencer sealed block",
+        "sealed": "Sequencer sealed block", "inserted": "Sequencer inserted block",
         "received": "Inserting unsafe L2 execution payload to drive EL sync"}  # only with --syncmode=execution-layer
 KONA_STARTED = "Starting sequencer"
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d+(Z|[+-]\d{4})")

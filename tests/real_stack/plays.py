@@ -5,6 +5,7 @@ from functools import partial
 import console
 import failures
 import halts
+import migration
 import operations
 import recovery
 import transactions
@@ -108,15 +109,22 @@ TRANSACTION_PLAYS = {
                            "the control: with HAProxy alone, both must lose transactions", NO_GOSSIP | {"haproxy": 1}),
     "tx_private_pool": Play(transactions.private_pool, "transaction gossip reaches the followers, but no other peer",
                             GOSSIP | {"replica": 1})}
-PLAYS = FAULT_PLAYS | OPERATE_PLAYS | RUNBOOK_PLAYS | TRANSACTION_PLAYS
+VICTIMS = {"node": "the active op-node", "ours": "our conductor beside it", "go": "the Go conductor beside it",
+           "command": "conductorctl"}
+MIGRATION_PLAYS = {
+    "migrate_undisturbed": Play(migration.undisturbed, migration.undisturbed.__doc__, migration.SETTINGS),
+    **{f"migrate_kill_{victim}": Play(partial(migration.killed, victim=victim),
+                                      f"the same, and {text} is killed at each step", migration.SETTINGS)
+       for victim, text in VICTIMS.items()}}
+PLAYS = FAULT_PLAYS | OPERATE_PLAYS | RUNBOOK_PLAYS | TRANSACTION_PLAYS | MIGRATION_PLAYS
 # A runbook may change the membership or the forks, and a transaction play needs unused accounts.
-ON_OWN_STACK = {*RUNBOOK_PLAYS, *TRANSACTION_PLAYS}
+ON_OWN_STACK = {*RUNBOOK_PLAYS, *TRANSACTION_PLAYS, *MIGRATION_PLAYS}
 
 # One of each kind. The reorg is last: L1 is deep enough by then, and kona-node may stop for good.
 QUICK = [name for name, play in FAULT_PLAYS.items()
          if not play.settings and name not in ("follower_away", "restart_nodes", "hang_in_turn")] + ["reorg_4"]
 GROUPS = {"all": FAULT_PLAYS, "operate": OPERATE_PLAYS, "runbooks": RUNBOOK_PLAYS, "transactions": TRANSACTION_PLAYS,
-          "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
+          "migrate": MIGRATION_PLAYS, "quick": {name: PLAYS[name]._replace(settings={}) for name in QUICK}}
 
 
 def may_end_the_chain(name, settings):

@@ -57,14 +57,16 @@ class Procedure:
         outputs = {}
         for n in nodes:
             for line in self.blocks[self.position - 1]:
-                words = manual.translate(line, n, values)
-                done = execute(self.stack, n, words)
-                if done.returncode not in (DOCTOR_CODES if "doctor" in words else (0,)):
+                done = self.run_line(n, line, values)
+                if done.returncode not in (DOCTOR_CODES if "doctor" in done.args else (0,)):
                     raise ValueError(f"'{line}' exits with {done.returncode} on seq-{n}: "
                                      f"{(done.stderr or done.stdout).strip()}")
                 outputs[n] = done.stdout
             self.executed.add(self.position - 1)
         return outputs
+
+    def run_line(self, n, line, values):
+        return execute(self.stack, n, manual.translate(line, n, values))
 
     def omitted(self):
         return [line for index, block in enumerate(self.blocks) if index not in self.executed for line in block]
