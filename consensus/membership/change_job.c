@@ -4,6 +4,7 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +25,16 @@ int change_job_fail(struct member_changes *changes, int rc, const char *fmt, ...
     vsnprintf(changes->text, sizeof changes->text, fmt, args);
     va_end(args);
     return rc;
+}
+
+int change_job_check_version(const struct core *core, const struct msg_member_op *op, char ret_text[TEXT_SIZE])
+{
+    const uint64_t latest = core_membership(core)->index;
+    if (op->version == 0 || op->version == latest)
+        return 0;
+    snprintf(ret_text, TEXT_SIZE, "configuration changed since %" PRIu64 " (latest is %" PRIu64 ")", op->version,
+             latest);
+    return OC_ECONFVERSION;
 }
 
 void change_job_drop(struct member_changes *changes, unsigned i)

@@ -25,6 +25,10 @@
 static int check_hello(struct core *core, struct member_changes *changes, const struct frame_hello *hello)
 {
     struct member_job *job = changes->jobs;
+    /* As in the Go op-conductor, a follower sends the caller to the leader whichever conductor has answered. */
+    const int rc = core_check_leader(core);
+    if (rc != 0)
+        return rc;
     if (strcmp(hello->name, job->op.id) != 0)
         return change_job_fail(changes, OC_ERANGE, "the server at %.100s is %.60s, not %.60s", job->op.addr,
                                hello->name, job->op.id);

@@ -7,6 +7,7 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define QUEUED_TOO_LONG "timed out enqueuing operation" /* This error text matches that of the Go op-conductor. */
@@ -59,27 +60,36 @@ uint64_t member_changes_deadline_ns(const struct member_changes *changes)
 }
 
 static int check_request(const struct core *core, const struct member_changes *changes, const struct msg_member_op *op,
-                         const char **ret_text)
+                         char ret_text[TEXT_SIZE])
 {
     bool is_add = op->verb == MEMBER_ADD_VOTER || op->verb == MEMBER_ADD_NONVOTER;
+    const char *fault = NULL;
     if (core->is_stopped)
         return OC_ESHUTDOWN;
+    /* A caller with an outdated version may be wrong about names and addresses too, so it is told to read the
+     * membership again before anything else. Only the leader knows the newest version. STEP_DECIDE repeats the check,
+     * because the membership can change while the job waits. */
+    if (core_check_leader(core) == 0 && change_job_check_version(core, op, ret_text) != 0)
+        return OC_ECONFVERSION;
     if (changes->count == MEMBER_OPS_MAX)
         return OC_EFULL;
     if (identity_check_name(op->id) || op->verb < MEMBER_ADD_VOTER || op->verb > MEMBER_DEMOTE)
-        *ret_text = op->id[0] ? "a server id must be printable and without '@'" : "empty ID in configuration";
+        fault = op->id[0] ? "a server id must be printable and without '@'" : "empty ID in configuration";
     else if (is_add && !op->addr[0])
-        *ret_text = "dial tcp: missing address";
-    return *ret_text != NULL ? OC_ESYNTAX : 0;
+        fault = "dial tcp: missing address";
+    if (fault == NULL)
+        return 0;
+    snprintf(ret_text, TEXT_SIZE, "%s", fault);
+    return OC_ESYNTAX;
 }
 
 void member_changes_request(struct core *core, struct member_changes *changes, const struct chan_msg *msg)
 {
     struct msg_member_op op;
-    const char *text = NULL;
+    char text[TEXT_SIZE] = "";
     memcpy(&op, msg->body, sizeof op);
     op.id[SERVER_ID_SIZE - 1] = op.addr[SERVER_ADDR_SIZE - 1] = '\0';
-    int rc = check_request(core, changes, &op, &text);
+    int rc = check_request(core, changes, &op, text);
     if (rc != 0) {
         core_reply(core, msg->request_id, rc, text);
         return;

@@ -7,7 +7,6 @@
 #include "shared/base/err.h"
 #include "shared/base/time_limits.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 static bool is_alive(const struct core *core, uint64_t id)
@@ -86,10 +85,9 @@ int change_job_plan(struct core *core, struct member_changes *changes)
         /* Wait for the newest configuration to commit. Even if it already contains the requested change, a new leader
          * could still overwrite it. */
         return 0;
-    if (job->op.version && job->op.version != view.membership->index)
-        return change_job_fail(changes, OC_ECONFVERSION,
-                               "configuration changed since %" PRIu64 " (latest is %" PRIu64 ")", job->op.version,
-                               view.membership->index);
+    rc = change_job_check_version(core, &job->op, changes->text);
+    if (rc != 0)
+        return rc;
     job->term = view.term;
     if (job->op.verb == MEMBER_ADD_VOTER || job->op.verb == MEMBER_ADD_NONVOTER)
         return plan_add(core, changes, view.membership);
