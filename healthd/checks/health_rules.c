@@ -44,19 +44,27 @@ static void check_age(struct check_result *v, enum health_reason reason, const c
              (unsigned long long)limit_ms / 1000);
 }
 
+/* Returns for how long the unsafe head should have changed, and has not. A chain is often deployed hours ahead of its
+ * genesis time, and no block is due until then. Any other head from the future is the result of a wrong clock. */
+static uint64_t standstill_s(const struct check_facts *f)
+{
+    if (!f->is_at_genesis)
+        return f->head_unchanged_s;
+    return min_u64(f->head_unchanged_s, saturating_sub(f->wall_s, f->unsafe_timestamp));
+}
+
 /* The unsafe head is stale if its timestamp is too old, or if it has not changed for too long. The second test works
  * even if this machine's clock is wrong. */
 static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
 {
-    uint64_t lag = age_s(f, f->unsafe_timestamp);
-    if (f->unsafe_timestamp > f->wall_s + 1 && f->head_unchanged_s > config->unsafe_interval_ms / 1000) {
+    const uint64_t lag = age_s(f, f->unsafe_timestamp), still_s = standstill_s(f);
+    if (f->unsafe_timestamp > f->wall_s + 1 && still_s > config->unsafe_interval_ms / 1000) {
         fail(v, HEALTH_UNSAFE_LAG,
              "the unsafe head has not moved for %llu s, and is %llu s ahead of this machine's clock",
-             (unsigned long long)f->head_unchanged_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
+             (unsigned long long)still_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
         return;
     }
-    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, max_u64(lag, f->head_unchanged_s),
-              config->unsafe_interval_ms);
+    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, max_u64(lag, still_s), config->unsafe_interval_ms);
 }
 
 static bool tolerate_partial(const struct config_healthd *config, uint64_t wall_s, struct boost_tolerance *t)

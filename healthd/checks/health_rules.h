@@ -21,6 +21,7 @@ struct check_facts {
     uint64_t wall_s;
     bool wall_distrusted;      /* This machine's clock is wrong, so the age of blocks cannot be computed. */
     uint64_t head_unchanged_s; /* Seconds since op-node's unsafe head last changed. */
+    bool is_at_genesis;        /* That head is block 0. */
     struct check_call sync;
     /* If every call to op-node in this check timed out, how long op-node has been unresponsive. Otherwise 0. */
     uint64_t hang_ms;

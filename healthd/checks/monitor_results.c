@@ -145,6 +145,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     if (m->el_head.loss == LOSS_SUSPECTED && !was_suspect)
         m->full_wanted = true;
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
+    facts.is_at_genesis = h->unsafe_head.number == 0;
     check_evaluate(m->config, &facts, &m->tolerance, &v);
     /* Like the Go op-conductor, log every successful check, because alerts use this line as a heartbeat. The supervisor
      * logs the failures (health_log.h). */

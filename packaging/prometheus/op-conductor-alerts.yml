@@ -15,6 +15,11 @@ groups:
       - record: job:op_conductor_halted_or_catching_up
         expr: group by (job) (max_over_time(job:op_conductor_halted[1m]) or (delta(op_conductor_node_unsafe_lag_seconds[1m]) < -10 and op_conductor_sequencing == 1))
 
+      # This series exists while a new chain waits for its genesis time. The lag is also 0 for an op-node without a head, but
+      # that node is not healthy.
+      - record: job:op_conductor_awaits_genesis
+        expr: group by (job) (op_conductor_node_unsafe_head_number == 0 and op_conductor_node_unsafe_lag_seconds == 0 and op_conductor_healthy == 1) unless on (job) op_conductor_unsafe_head_number > 0
+
       # 1 for every job that has ever had a conductor. The rule reads its own result, so a cluster whose targets have vanished
       # is remembered for as long as the outage lasts. An operator's job:op_conductor_retired series ends that (docs/alerts.md).
       - record: job:op_conductor_expected
@@ -110,7 +115,7 @@ groups:
 
       # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
       - alert: OpConductorHeadStandsStill
-        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted
+        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m])
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -374,7 +379,7 @@ groups:
           runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
 
       - alert: OpConductorNoFlashblocks
-        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up
+        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -39,15 +39,30 @@ bool expected_other_conductor(const struct conductor_status *s)
     return s->has_uncommitted_blocks && conductor_status_find_sequencer(s) != NULL;
 }
 
-/* Returns whether a halt or drains explain the absence of blocks. During a halt by pausing, blocks are still expected
- * if an operator has started a sequencer manually. */
+static bool has_stale_unsafe_head(const struct member_status *m)
+{
+    return (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+}
+
+/* Returns whether the leader's sequencer is waiting for the genesis time of a new chain. The status has no block
+ * timestamps, but once that time has passed, the leader misses its progress deadline or its head becomes stale. */
+static bool awaits_genesis(const struct conductor_status *s)
+{
+    const struct member_status *leader = s->leader;
+    const bool is_at_genesis = leader->unsafe_head.is_known && leader->unsafe_head.number == 0;
+    const bool has_failed = leader->timeouts != 0 || has_stale_unsafe_head(leader) || expected_outdated_heads(leader);
+    return leader->is_current && leader->is_sequencing && is_at_genesis && s->consensus_head.number == 0 && !has_failed;
+}
+
+/* Returns whether a halt, drains or a future genesis time explain the absence of blocks. During a halt by pausing,
+ * blocks are still expected if an operator has started a sequencer manually. */
 bool expected_no_blocks(const struct conductor_status *s)
 {
     if (s->halt.kind == HALT_ORDERED)
         return true;
     if (s->halt.kind == HALT_PAUSED && conductor_status_find_sequencer(s) == NULL)
         return true;
-    return expected_stall_by_drain(s);
+    return expected_stall_by_drain(s) || awaits_genesis(s);
 }
 
 /* Returns whether the leader's status report shows no obstacle to building blocks. Obstacles show as follows:
@@ -74,11 +89,6 @@ bool expected_block_is_overdue(const struct conductor_status *s)
     const bool is_starting = can_build(s->leader) && !s->leader->is_sequencing && s->leader->timeouts == 0;
     return max_u64(s->stall_ms, is_starting ? 0 : s->head_unchanged_ms) >
            max_u64(LIMIT_RECOVERY_MS, 2 * s->block_time_ms);
-}
-
-static bool has_stale_unsafe_head(const struct member_status *m)
-{
-    return (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
 }
 
 /* Returns whether the member's unsafe head is stale only because the chain is catching up with the clock. A follower

@@ -21,8 +21,8 @@ struct sequencer_counts {
 struct sequencer_counts expected_count_sequencers(const struct conductor_status *s);
 /* Returns whether the chain is stalled only because every voter that could sequence is drained. */
 bool expected_stall_by_drain(const struct conductor_status *s);
-/* Returns whether the chain is expected to produce no blocks, because it is halted or because its sequencers are
- * drained. */
+/* Returns whether the chain is expected to produce no blocks, because it is halted, its sequencers are drained, or its
+ * genesis time has not come. */
 bool expected_no_blocks(const struct conductor_status *s);
 bool expected_other_conductor(const struct conductor_status *s);
 /* Returns whether the consensus head has been unchanged for long enough to indicate a stall. Halts and drains are not

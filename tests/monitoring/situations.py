@@ -41,6 +41,8 @@ VANISHES = metric("up", "1x5 stale")
 FOLLOWER = [metric("leader", "0x60"), metric("sequencing", "0x60")]
 HEAD_STOPS_AT_5M = metric("unsafe_head_number", "0+5x30 150x30")
 OP_NODE_DOWN = [metric("worker_up", "1x5 0x60", OP_NODE), metric("healthy", "1x5 0x60")]
+SEQUENCES = metric("sequencing", "1x60")
+NO_BLOCK = [metric("node_unsafe_head_number", "0x60"), metric("unsafe_head_number", "0x60")]
 TERMS = metric("raft_term", "1+1x6 7x30")
 
 SITUATIONS = [
@@ -98,6 +100,20 @@ SITUATIONS = [
     situation("failovers that different members count",
               [TERMS, *(metric("failovers_total", "0 0 1 1 2x30", instance=name) for name in "ab")],
               at("2m", "LeadershipUnsettled")),
+    situation("a new chain waits for its genesis time",
+              [SEQUENCES, metric("node_unsafe_lag_seconds", "0x30 1 0x29"), metric("healthy", "1x60"),
+               metric("node_unsafe_head_number", "0x31 5+5x28"), metric("unsafe_head_number", "0x31 5+5x28"),
+               metric("flashblocks_silence_seconds", "0+10x31 0x28")], until("10m")),
+    situation("the genesis time passes without a block",
+              [SEQUENCES, *NO_BLOCK, metric("node_unsafe_lag_seconds", "0x30 10+10x29"), metric("healthy", "1x60"),
+               metric("flashblocks_silence_seconds", "0+10x60")],
+              until("5m"), at("7m", "HeadStandsStill", "NoFlashblocks")),
+    situation("the op-nodes of a new cluster have no head",
+              [*NO_BLOCK, metric("node_unsafe_lag_seconds", "0x60"), metric("healthy", "0x60")],
+              at("5m", "HeadStandsStill", "Unhealthy")),
+    situation("a node at genesis excuses no chain that has blocks",
+              [metric("node_unsafe_head_number", "0x60"), metric("node_unsafe_lag_seconds", "0x60"),
+               metric("healthy", "1x60"), HEAD_STOPS_AT_5M], at("7m", "HeadStandsStill")),
     situation("the chain catches up after a long halt, then stops gaining",
               [metric("halted", "1x11 0x80"), metric("sequencing", "0x11 1x80"), metric("healthy", "0x90"),
                metric("ready", "0x90"), metric("flashblocks_silence_seconds", "60x90"),

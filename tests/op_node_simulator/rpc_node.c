@@ -54,10 +54,11 @@ static int print_l1(char *out, size_t size, const char *name, const struct l1 *l
                     name, text, number, parent, l1_timestamp(l1, number));
 }
 
-/* A chain that has not begun reports now as its head's time: waiting for a first block is no lag. */
+/* The first block is due whenever a sequencer starts, so a genesis block of the past is shown with the present time. */
 static uint64_t shown_timestamp(const struct block_ref *b)
 {
-    return b->number == 0 ? clock_wall_ms() / 1000 : b->timestamp;
+    const uint64_t now_s = clock_wall_ms() / 1000;
+    return b->number == 0 && b->timestamp < now_s ? now_s : b->timestamp;
 }
 
 static int print_l2(char *out, size_t size, const char *name, const struct block_ref *b)

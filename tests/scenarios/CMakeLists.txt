@@ -53,6 +53,8 @@ oc_add_scenarios(lost_file payloads_below_a_lost_file_are_recovered)
 set_tests_properties(scenarios.deep_loss scenarios.history scenarios.retention scenarios.lost_file PROPERTIES LABELS quiet)
 oc_add_scenarios(incidents elections_state_their_cause stalls_are_recorded_once stalls_outlast_restarts
                  timer_for_a_preferred_leader)
+oc_add_scenarios(genesis waiting_for_a_future_genesis_headless waiting_for_a_future_genesis_adopted
+                 leadership_moves_before_genesis_headless leadership_moves_before_genesis_adopted)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(shadow a_shadow_leaves_op_node_alone a_shadow_forwards_calls a_shadow_loses_its_storage)

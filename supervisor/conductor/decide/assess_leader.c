@@ -288,7 +288,9 @@ void assess_leader(const struct situation *s, struct assessment *a)
     a->activity = find_activity(s, a);
     a->deadline_from_ns = find_from_ns(s, a);
     set_deadlines(s, a);
-    if (has_started && op_node_may_build(&f->node))
+    /* Before the genesis time, op-node is building no block that a transfer could wait for. */
+    const bool awaits_genesis = f->node.health.unsafe_head.number == 0 && find_head_time_ns(f) != 0;
+    if (has_started && op_node_may_build(&f->node) && !awaits_genesis)
         a->block_due_ns = a->soft_deadline_ns;
     /* A node whose attempt has failed may be elected again. Its hold-down lasts until its sequencer has started, so
      * that a voter which has not tried yet can still take over first. From then on, only its blocks count. */

@@ -132,6 +132,33 @@ static void test_a_distrusted_clock(void **state)
     assert_non_null(strstr(text, "ahead of this machine's clock"));
 }
 
+static void test_the_wait_for_genesis_is_no_standstill(void **state)
+{
+    static const struct {
+        uint64_t timestamp;
+        bool is_at_genesis, is_distrusted;
+        enum health_reason want;
+    } cases[] = {
+        {NOW + 3600, true, false, HEALTH_OK},
+        {NOW + 3600, true, true, HEALTH_OK},
+        {NOW - 10, true, false, HEALTH_OK},
+        {NOW - 11, true, false, HEALTH_UNSAFE_LAG},
+        {NOW - 11, true, true, HEALTH_UNSAFE_LAG},
+        {0, true, true, HEALTH_UNSAFE_LAG},
+        {NOW + 3600, false, false, HEALTH_UNSAFE_LAG},
+    };
+    char text[TEXT_SIZE];
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct check_facts f = all_good;
+        f.head_unchanged_s = 7200;
+        f.unsafe_timestamp = cases[i].timestamp;
+        f.is_at_genesis = cases[i].is_at_genesis;
+        f.wall_distrusted = cases[i].is_distrusted;
+        assert_int_equal(evaluate(&all_rules, &f, text), cases[i].want);
+    }
+}
+
 /* An old head hides no other rule that fails. */
 static void test_only_an_old_head(void **state)
 {
@@ -347,6 +374,7 @@ int main(void)
         cmocka_unit_test(test_the_first_failing_rule_decides),
         cmocka_unit_test(test_no_head_yet),
         cmocka_unit_test(test_a_distrusted_clock),
+        cmocka_unit_test(test_the_wait_for_genesis_is_no_standstill),
         cmocka_unit_test(test_rules_that_are_off),
         cmocka_unit_test(test_partial_boost_is_tolerated_per_bucket),
         cmocka_unit_test(test_reason_texts_are_the_known_ones),
