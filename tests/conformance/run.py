@@ -11,7 +11,7 @@ import sys
 
 from report import Report
 
-GROUPS = ("configuration", "rpc", "payloads", "cluster", "metrics", "logs", "health")
+GROUPS = ("configuration", "rpc", "payloads", "cluster", "metrics", "logs", "health", "acceptance")
 
 
 def main():
