@@ -32,7 +32,7 @@ def read_help(executable: pathlib.Path, topic: str = "") -> Help:
 
 
 def read_commands(executable: pathlib.Path, general: Help) -> dict[str, Help]:
-    names = re.findall(r"^[a-z-]+(?: [a-z]+(?= ))?", general.sections["Commands"], re.M)
+    names = re.findall(r"^[a-z-]+(?: [a-z-]+(?= ))?", general.sections["Commands"], re.M)
     return {name: read_help(executable, name) for name in names}
 
 

@@ -208,7 +208,8 @@ static void check_timestamp(struct core *core, struct commits *commits, const st
         LOG_WARN("Accepting blocks without checking their timestamps, because no quorum of voters has reported clocks "
                  "that agree. Check time synchronization on all voters");
     }
-    if (!quorum_clock_is_future(quorum_ms, payload->header.timestamp))
+    /* A set-up script may commit the genesis block long before its time. That block is never gossiped. */
+    if (payload->header.block_number == 0 || !quorum_clock_is_future(quorum_ms, payload->header.timestamp))
         return;
     *verdict = (struct payload_verdict){.action = PAYLOAD_REJECT, .rc = OC_ERANGE};
     snprintf(verdict->text, sizeof verdict->text,

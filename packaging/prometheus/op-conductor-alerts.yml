@@ -15,6 +15,10 @@ groups:
       - record: job:op_conductor_halted_or_catching_up
         expr: group by (job) (max_over_time(job:op_conductor_halted[1m]) or (delta(op_conductor_node_unsafe_lag_seconds[1m]) < -10 and op_conductor_sequencing == 1))
 
+      # While the Go op-conductor is in charge, this cluster has no blocks, and the chain does not depend on its leader.
+      - record: job:op_conductor_shadowing
+        expr: min by (job) (op_conductor_shadowing) == 1
+
       # This series exists while a new chain waits for its genesis time. The lag is also 0 for an op-node without a head, but
       # that node is not healthy.
       - record: job:op_conductor_awaits_genesis
@@ -78,7 +82,7 @@ groups:
 
       # The followers vouch for a leader that Prometheus cannot scrape.
       - alert: OpConductorNoLeader
-        expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances)
+        expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -96,7 +100,7 @@ groups:
           runbook: docs/runbooks.md#opconductortwoleaders
 
       - alert: OpConductorNobodySequences
-        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances)
+        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -115,7 +119,7 @@ groups:
 
       # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
       - alert: OpConductorHeadStandsStill
-        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m])
+        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m]) unless on (job) job:op_conductor_shadowing
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -379,7 +383,7 @@ groups:
           runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
 
       - alert: OpConductorNoFlashblocks
-        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis
+        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis unless on (job) job:op_conductor_shadowing
         for: 30s
         labels: {severity: critical}
         annotations:

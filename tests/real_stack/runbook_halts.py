@@ -48,4 +48,4 @@ def halt_by_pausing(stack, outcome, procedure):
     leader, followers = begin(stack, outcome)
     procedure.step("admin_stopSequencer", [leader])
     check_halt(stack, outcome, "paused", stack.committed(leader)["number"])
-    procedure.step("resume", followers[:1])
+    procedure.step("unpause", followers[:1])

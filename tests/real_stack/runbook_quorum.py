@@ -96,13 +96,13 @@ def override(stack, outcome, procedure, lose_quorum=lose_leader_and_follower):
 def no_quorum(stack, outcome, procedure):
     """two machines are down and the third sequences alone; its blocks must become safe during the override"""
     survivor, _ = override(stack, outcome, procedure)
-    procedure.step("resume", [survivor])
+    procedure.step("unpause", [survivor])
 
 
 def end_override(stack, outcome, procedure, survivor, adopt=lambda: None):
     """Ends an override without op-batcher, and waits until the cluster commits on top of its blocks."""
     top = head(survivor)
-    procedure.step("resume", [survivor])
+    procedure.step("unpause", [survivor])
     adopt()
     need("new commits", lambda: (stack.committed(survivor) or {}).get("number", 0) > top + 8, outcome.patience_s)
     stack.processes.start("batcher")
@@ -150,7 +150,7 @@ def different_heads(stack, outcome, procedure):
             call("node", n, "opp2p_blockPeer", stack.commands.peer_ids[peer])
             call("node", n, "opp2p_disconnectPeer", stack.commands.peer_ids[peer])
         wait_blocks([survivor], 4)
-    first.step("resume", [survivor])
+    first.step("unpause", [survivor])
     need("op-node to restart", lambda: not stack.active() and (s := sync_status(survivor)) and s["unsafe_l2"]["number"])
     outcome.require(len(set(map(head, SEQUENCERS))) == len(SEQUENCERS), "two op-nodes have the same head")
     time.sleep(REACTION_S)
@@ -191,7 +191,7 @@ def force_new_cluster(stack, outcome, procedure, survivors, unlisted=()):
     outcome.require(outcome.figures["log_behind"] > 0, "op-node is not ahead of the log")
     procedure.step("adopt-head", [chosen], NUMBER=newest["number"], HASH=newest["hash"])
     procedure.step("mv", [n for n in survivors if n != chosen])
-    procedure.step("resume", [chosen])
+    procedure.step("unpause", [chosen])
     wait_safe(stack, outcome, [chosen], "alone")
     stack.start_clients(SEQUENCERS)
     procedure.step("systemctl start", [n for n in (*SEQUENCERS, *unlisted) if n != chosen])

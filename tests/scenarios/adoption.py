@@ -160,6 +160,27 @@ def the_first_head_is_committed_by_hand(s):
     s.wait_moving()
 
 
+@scenario(**UNMANAGED, block_time_ms=1000)
+def unmanaged_op_nodes_are_upgraded(s):
+    """The steps of docs/everyday.md cost no block."""
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.begin()
+    lead = s.c.wait_sequencer()
+
+    def upgrade():
+        for n in [*s.others(lead), lead]:
+            if n is lead:
+                n.ctl("transfer")
+                s.wait_moving()
+            n.stop_op_node()
+            n.start_op_node("--sequencer.stopped")
+            n.ctl("wait-ready")
+
+    s.cost("all op-nodes restart", upgrade, lambda: None, 40)
+    assert s.costs[-1]["missed_slots"] == 0
+
+
 @scenario(**UNMANAGED, like="kona", block_time_ms=500)
 def a_sequencer_runs_before_its_conductor(s):
     """kona builds on rejected blocks. They are not taken for another cluster's, so a resume lets the cluster commit them."""

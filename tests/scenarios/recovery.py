@@ -46,7 +46,7 @@ def clients_restart_below_the_finalized_block(s):
             status = wait_state(s, "stuck").status()
             cost = json.loads(lead.ctl("adopt-head", "majority", "--dry-run", "--json"))
             assert cost["needs_force"] and status["majority_head"] is None, status
-            if status["level"] == 5:
+            if status["level"] == status["highest_level"]:
                 assert status["safe_mark"] > sync["finalized_l2"]["number"], status
                 assert cost["recoverable"] == cost["blocks"] > cost["safe"] > cost["finalized"] > 0, cost
             assert "use --force" in lead.ctl("adopt-head", "majority", "--yes", code=1)

@@ -66,7 +66,7 @@ def declared(tree, bin_dir):
         found = re.findall(r"\$OP_\w+|default: [^)]*", words) + ([] if "(required)" in words else ["optional"])
         facts |= {f"flag {flag} {fact}" for fact in found}
     commands, _, options = run(bin_dir / "conductorctl", "--help").stdout.partition("Commands:\n")[2].partition("\n\n")
-    facts |= {f"command {name}" for name in re.findall(r"^  ([a-z][a-z-]+(?: [a-z]+(?= ))?)", commands, re.M)}
+    facts |= {f"command {name}" for name in re.findall(r"^  ([a-z][a-z-]+(?: [a-z-]+(?= ))?)", commands, re.M)}
     options = options.partition("some commands:")[2]
     for option, names, words in re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", options, re.M):
         spellings = (option, *re.findall(r"also (-\w)\)", words))

@@ -84,7 +84,7 @@ void leader_view_build(const struct core *core, struct leader_view *ret)
     pending_chain_init(&ret->chain, history);
     ret->members = (struct member_reports){.count = 3, .voters = 3};
     for (unsigned i = 0; i < 3; i++)
-        ret->members.of[i] = (struct member_report){.id = i, .is_voter = true};
+        ret->members.of[i] = (struct member_report){.id = i, .is_voter = true, .is_head_known = true};
     ret->is_halted = false;
 }
 
@@ -302,6 +302,20 @@ static void only_a_new_block_that_fits_counts_as_future(void **state)
     assert_int_equal(node.commits.future_total, 0);
 }
 
+static void the_genesis_block_may_lie_in_the_future(void **state)
+{
+    struct block_index *chain = history;
+    (void)state;
+    history = make_history(HEAD, 0);
+    stub.peer_wall_ms = 1000;
+    request_number(1);
+    assert_answer(OC_ERANGE);
+    request_number(0);
+    assert_int_equal(stub.proposals, 1);
+    block_index_free(history);
+    history = chain;
+}
+
 static void delayed_reports_reject_no_block(void **state)
 {
     (void)state;
@@ -328,6 +342,7 @@ int main(void)
         T(a_refused_block_is_not_the_last),
         T(a_future_block_is_rejected_and_counted),
         T(only_a_new_block_that_fits_counts_as_future),
+        T(the_genesis_block_may_lie_in_the_future),
         T(delayed_reports_reject_no_block),
     };
     the_window = state_new(1, 1);
