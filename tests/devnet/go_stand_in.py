@@ -132,10 +132,14 @@ class GoCluster:
     def __getitem__(self, node):
         return self.conductors[node]
 
-    @contextlib.contextmanager
     def listening_on(self, ports, is_paused=False):
         for node, conductor in self.conductors.items():
             conductor.start(ports[node], is_paused)
+        return self.controlling()
+
+    @contextlib.contextmanager
+    def controlling(self):
+        """Lets the conductors control their op-nodes, and stops them afterwards."""
         for conductor in self.conductors.values():
             threading.Thread(target=self.control, args=(conductor,), daemon=True).start()
         try:

@@ -117,6 +117,12 @@ def check_order():
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2], True)
     hosts = cluster("", "", DEAD)
     assert "no leader" in rules.obstacle_to_restart(hosts[1], hosts, True), "a voter was restarted during an election"
+    hosts = cluster("ready", "ready", "ready")
+    for host in hosts:
+        status = {**host.status, "shadow": {"mode": "on"}, "sequencer_active": host.name == "b"}
+        host.facts["status"] = json.dumps(status)
+    assert rules.choose_next(hosts[:2], hosts).name == "a", "the node on which Go sequences must come last"
+    assert "Go op-conductor sequences there" in rules.obstacle_to_restart(hosts[1], hosts, True)
 
 
 def check_restart_cases():

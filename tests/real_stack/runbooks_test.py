@@ -4,6 +4,7 @@ import unittest
 from unittest import mock
 
 import advice
+import go_hosts
 import manual
 from procedure import Procedure
 from runbooks import RUNBOOKS
@@ -20,6 +21,13 @@ class Coverage(unittest.TestCase):
                 with self.subTest(line):
                     words = manual.translate(line, 0, dict.fromkeys(manual.PLACEHOLDERS, "value"))
                     self.assertNotRegex(" ".join(words), r"\b[A-Z]{3,}\b", "unknown placeholder")
+
+    def test_the_stack_can_run_the_commands_of_the_migration(self):
+        for anchor in ("enter-shadow-mode", "take-over-and-hand-back", "remove-go"):
+            blocks = manual.sections("migrate.md")[anchor]
+            self.assertTrue(blocks)
+            for line in (line for block in blocks for line in "\n".join(block).replace("|\n", "| ").splitlines()):
+                go_hosts.translate(line, 0)
 
 
 class Parsing(unittest.TestCase):
