@@ -85,6 +85,7 @@ void commit_on_durable(struct commits *commits, uint64_t index)
 void commit_on_status_report(struct commits *commits, const struct msg_status_report *report)
 {
     commits->is_idle = !report->paused && !report->sequencing;
+    commits->is_sequencing = report->sequencing != 0;
     commits->client_commits_first = report->commits_first != 0;
 }
 
@@ -237,6 +238,7 @@ static void validate(struct core *core, struct commits *commits, const struct bl
         .block = *block,
         .received_ns = received_ns,
         .is_idle = commits->is_idle,
+        .is_sequencing = commits->is_sequencing,
     };
     memcpy(in.parent_hash, payload->header.parent_hash, HASH_SIZE);
     in.shadow = (enum shadow_mode)shadow_find_state(core, commits->shadow, &in.go_number).mode;

@@ -52,6 +52,7 @@ struct commits {
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct granted_permit permit;
+    bool is_sequencing;        /* The last status report shows this node as sequencing. */
     bool is_idle;              /* The last status report shows this node as neither paused nor sequencing. */
     bool client_commits_first; /* It also shows that op-node gossips no block whose commit has failed. */
     uint64_t ok_total, failed_total;

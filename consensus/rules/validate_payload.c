@@ -123,10 +123,13 @@ static void validate_extension(const struct payload_input *in, struct payload_ve
         propose(in, v, PAYLOAD_EXTEND);
 }
 
+/* Returns whether an operator commits op-node's head, to give a new cluster its first block. The head of a running
+ * sequencer does not count, because kona-node makes a block its head before it commits it. */
 static bool is_own_head(const struct payload_input *in)
 {
     const struct member_report *self = member_reports_self(in->members);
-    return self != NULL && hash_is_known(self->head.hash) && block_id_equal(&self->head, &in->block);
+    return self != NULL && !in->is_sequencing && hash_is_known(self->head.hash) &&
+           block_id_equal(&self->head, &in->block);
 }
 
 /* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, its

@@ -62,6 +62,7 @@ struct payload_input {
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     uint64_t received_ns; /* When the first byte of the commit request arrived. */
+    bool is_sequencing;   /* This node's last status report shows it as sequencing. */
     bool is_idle;         /* This node's last status report shows it as neither sequencing nor paused. */
 };
 

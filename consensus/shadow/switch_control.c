@@ -9,6 +9,8 @@
 
 #include <string.h>
 
+_Static_assert(SHADOW_LEVEL == LEVEL_SHADOW, "the options are checked against the level of the log entry");
+
 static void gather_members(const struct core *core, const struct shadow *shadow, struct switch_input *in)
 {
     const struct membership *all = core_membership(core);

@@ -132,8 +132,8 @@ def joins_as_voter(host: Host, hosts: list[Host]) -> bool:
 def choose_next(left: list[Host], hosts: list[Host]) -> Host:
     """First those that the cluster does without already, and the leader last."""
     voters = [name for name, member in find_members(hosts).items() if member.is_voter]
-    return min(left, key=lambda host: (host.is_shadowing and host.sequences, host.is_well, host.leader == host.name, host.name in voters,
-                                       host.reason != "held_down"))
+    return min(left, key=lambda host: (host.is_shadowing and host.sequences, host.is_well,
+                                       host.leader == host.name, host.name in voters, host.reason != "held_down"))
 
 
 def find_successors(host: Host, hosts: list[Host]) -> list[str]:

@@ -190,6 +190,9 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
             "log entries that were invalid, or left the replicated state inconsistent: %" PRIu64, s->state_mismatches);
     if (!doctor_check_membership(r, s))
         return;
+    /* Forwarding needs no quorum. The finding about shadow mode reports that a takeover would not work. */
+    if (s->shadow.mode == SHADOW_ON && s->reachable_voters < s->quorum)
+        return;
     check_leader(r, s);
     check_first_commit(r, s);
     FOR_EACH_MEMBER (m, s)

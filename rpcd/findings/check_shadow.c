@@ -7,12 +7,26 @@
 
 #define REMOVE_GO "when you no longer need to hand back, remove the Go conductors and --shadow.go-rpc: see migrate.md"
 
+/* That is how a node looks that has lost its storage after a takeover. Resuming Go would then put a cluster in charge
+ * whose head is outdated, and which therefore cannot start a sequencer. */
+static bool is_undecided(const struct conductor_status *s)
+{
+    return s->shadow.mode == SHADOW_UNCONFIRMED && s->self->go.state != GO_ACTIVE;
+}
+
 void doctor_describe_shadowing(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
     uint64_t read = 0, unreadable = 0;
     FOR_EACH_MEMBER (m, s) {
         read += m->go.commits_read;
         unreadable += m->go.commits_unreadable;
+    }
+    if (is_undecided(s)) {
+        snprintf(
+            ret, DOCTOR_TEXT_SIZE,
+            "This node does not know who is in charge, and its Go conductor is paused or down, so it lets no commit "
+            "pass.");
+        return;
     }
     snprintf(ret, DOCTOR_TEXT_SIZE, "The Go op-conductor is in charge");
     if (s->shadow.go_leader[0] != '\0')
@@ -31,6 +45,13 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
 {
     char text[DOCTOR_TEXT_SIZE];
     doctor_describe_shadowing(s, text);
+    if (is_undecided(s)) {
+        doctor_add(r, DOCTOR_ERROR, FINDING_SHADOWING,
+                   "after a takeover, leave Go paused: let this node rejoin, or if all storage is lost, remove "
+                   "--shadow.go-rpc everywhere. If there was no takeover, start or resume the Go conductor",
+                   "%s", text);
+        return;
+    }
     if (s->shadow.obstacle[0] != '\0')
         doctor_add(r, DOCTOR_WARNING, FINDING_SHADOWING,
                    "remove that obstacle, or continue with the steps in migrate.md", "%s", text);
@@ -47,7 +68,7 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
     FOR_EACH_MEMBER (m, s)
         if (m->is_current && m->go.state == GO_PAUSED)
             doctor_add(r, DOCTOR_WARNING, FINDING_GO_PAUSED,
-                       "unless that is on purpose, call conductor_resume on that Go conductor",
+                       "unless that is on purpose, make sure that its op-node runs, and call conductor_resume on it",
                        "the Go conductor on %s is paused, so it does not fail over", m->id);
 }
 

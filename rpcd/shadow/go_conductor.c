@@ -166,6 +166,23 @@ static void end_task(struct go_conductor *go, bool is_done)
         report->failed_step = go->task_step;
 }
 
+static void on_transferred(void *ctx, struct outbound_reply *reply)
+{
+    struct go_conductor *go = ctx;
+    (void)has_succeeded(go, "conductor_transferLeader", reply);
+    go_conductor_review(go);
+}
+
+/* Go refuses a resume while its op-node is down. If the Go cluster then elects this conductor, the chain stalls,
+ * because a paused leader neither sequences nor gives way. */
+static void move_go_leadership(struct go_conductor *go)
+{
+    const struct shadow_report *report = report_of(go);
+    if (status_read_shadow(&go->app->status).mode == SHADOW_RESUMING && report->go_state == GO_PAUSED &&
+        report->go_leads != 0)
+        (void)start_call(go, strdup(CALL(1, "conductor_transferLeader")), on_transferred);
+}
+
 static void on_resumed(void *ctx, struct outbound_reply *reply)
 {
     struct go_conductor *go = ctx;
@@ -175,6 +192,8 @@ static void on_resumed(void *ctx, struct outbound_reply *reply)
         report_of(go)->go_state = GO_ACTIVE;
     }
     end_task(go, is_done);
+    if (!is_done)
+        move_go_leadership(go);
     go_conductor_review(go);
 }
 
@@ -247,6 +266,8 @@ static void start_next_call(struct go_conductor *go, struct shadow_state state)
     const struct shadow_report *report = report_of(go);
     const bool is_open = state.step != 0 && state.step != report->done_step;
     const bool is_untried = is_open && state.step != report->failed_step;
+    if (state.step != go->task_step && report->go_state != GO_UNREACHABLE && shadow_is_switching(state.mode))
+        go->app->status.shadow.error[0] = '\0'; /* An older failure must not be given as the cause of this switch's. */
     go->task_step = state.step;
     if (state.mode == SHADOW_OFF)
         keep_paused(go);

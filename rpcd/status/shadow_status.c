@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define FOR_EACH_SERVER(s, p)                                                                                          \
     for (const struct page_server *(s) = (p)->servers; (s) < (p)->servers + (p)->server_count; (s)++)
@@ -80,6 +81,20 @@ static bool find_takeover_obstacle(const struct page_consensus *p, const struct 
     return false;
 }
 
+static bool find_hand_back_obstacle(const struct page_consensus *p, const struct page_server *go_leader,
+                                    char ret_text[TEXT_SIZE])
+{
+    FOR_EACH_SERVER(s, p)
+    if (s->report.reason == READY_NODE_DOWN)
+        return OBSTACLE("the op-node of %.64s does not answer, so its Go conductor cannot be resumed", s->id);
+    if (go_leader->report.reason != READY_OK && strcmp(go_leader->id, p->leader_id) != 0)
+        return OBSTACLE(
+            "Go leads on %.64s, which is not ready (%s): repair it, or transfer Go's leadership on Go's own "
+            "port",
+            go_leader->id, ready_reason_texts(go_leader->report.reason)->name);
+    return false;
+}
+
 bool shadow_find_obstacle(const struct page_consensus *p, bool is_takeover, char ret_text[TEXT_SIZE])
 {
     const struct page_server *active = shadow_find_go_leader(p);
@@ -96,8 +111,8 @@ bool shadow_find_obstacle(const struct page_consensus *p, bool is_takeover, char
         return OBSTACLE("this cluster is halted");
     if (p->shadow.mode == SHADOW_UNCONFIRMED)
         return OBSTACLE("this cluster has not recorded that Go is in charge, which needs an unpaused Go conductor, and "
-                        "no --raft.max-level");
-    return is_takeover && find_takeover_obstacle(p, active, ret_text);
+                        "feature level 6");
+    return is_takeover ? find_takeover_obstacle(p, active, ret_text) : find_hand_back_obstacle(p, active, ret_text);
 }
 
 static void put_member(const struct page_server *s, bool is_first, struct text *out)

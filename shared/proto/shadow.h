@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define SHADOW_LEVEL 6 /* The feature level that shadow mode needs. */
 #define SHADOW_HALT_TEXT                                                                                               \
     "the Go op-conductor is in charge, so this cluster cannot halt the chain. Call conductor_pause on every Go "       \
     "conductor, then admin_stopSequencer on the active op-node"

@@ -5,6 +5,7 @@
 #include "shared/base/err.h"
 #include "shared/base/time_limits.h"
 #include "shared/base/url.h"
+#include "shared/proto/shadow.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/parse_values.h"
 
@@ -566,6 +567,13 @@ static int check_shadow(const struct check *c)
     if (go.port == o->rpc_port && url_host_is_loopback(go.host))
         return FAIL_CONFIG(
             c, "--shadow.go-rpc has the port of --rpc.port, %u: move the Go op-conductor to another port", o->rpc_port);
+    if (o->max_level != 0 && o->max_level < SHADOW_LEVEL)
+        return FAIL_CONFIG(c, "--shadow.go-rpc needs feature level %d: drop --raft.max-level", SHADOW_LEVEL);
+    /* Go has no call that returns its own name, so nothing else would reveal another node's conductor. */
+    if (!url_host_is_loopback(go.host))
+        options_warn(o, "",
+                     "--shadow.go-rpc is not a loopback address. Make sure that it names the Go op-conductor of "
+                     "this node's op-node, and not another");
     if (o->go_rpc[strlen(o->go_rpc) - 1] == '/')
         o->go_rpc[strlen(o->go_rpc) - 1] = '\0';
     return 0;

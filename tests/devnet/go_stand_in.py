@@ -3,7 +3,7 @@
 - Only the leader acknowledges commits, even while it is paused. It ignores a block that is not above its head.
 - An unpaused follower stops its sequencer. An unpaused leader starts its own, but only on the cluster's head.
 - A leader that is down, or whose op-node builds nothing, is replaced unless it is paused.
-- A restart ends the pause.
+- A restart ends the pause. A resume fails while op-node is down.
 """
 import contextlib
 import http.server
@@ -30,7 +30,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if conductor.server is not self.server:  # A process that has ended answers nothing on open connections either.
             self.close_connection = True
             return
-        answer = [conductor.answer(call) for call in request] if isinstance(request, list) else conductor.answer(request)
+        answer = list(map(conductor.answer, request)) if isinstance(request, list) else conductor.answer(request)
         body = json.dumps(answer).encode()
         with contextlib.suppress(OSError):
             self.send_response(200)
@@ -90,6 +90,11 @@ class GoConductor:
             return self.cluster.commit(params[0])
         if method == "transferLeader":
             return self.cluster.elect()
+        if method == "resume":
+            try:
+                self.node.sequencing()
+            except OSError as e:
+                raise RefusalError("cannot resume because failed to get sequencer active status") from e
         if method in ("pause", "resume"):
             self.is_paused = method == "pause"
             return None

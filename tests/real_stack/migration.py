@@ -189,6 +189,40 @@ def undisturbed(stack, outcome):
     m.finish()
 
 
+def stuck(stack, outcome):
+    """Go elects a conductor that a hand-back could not resume; later our cluster is lost, and Go is started by hand"""
+    m = Migration(stack, outcome)
+    m.enter(m.install())
+    m.switch("take-over")
+    m.wait_switchable()
+    leader = m.go_leader()
+    heir = m.others(leader)[0]
+    stack.processes.freeze("node", heir)  # The hand-back does not notice a hang at once, as it would a crash.
+    stack.conductorctl(leader, "shadow", "hand-back")
+    stack.processes.kill("node", heir)
+    outcome.require(m.mode(heir) == "resuming", "that Go conductor has been resumed")
+    call("con", leader, "conductor_transferLeaderToServer", f"seq-{heir}", f"127.0.0.1:{port('raft', heir)}", timeout=9)
+    outcome.figures["paused_leader"] = f"{m.crash('node', heir):.1f}"
+
+    m.wait_switchable()
+    m.switch("take-over")
+    stack.conductorctl(0, "transfer")
+    time.sleep(3)
+    for n in SEQUENCERS:
+        stack.processes.stop("ours", n)
+    for n in SEQUENCERS:
+        stack.processes.stop("con", n)
+        m.hosts.go_file(n).unlink()
+        m.hosts.start_go(n)
+    top = need("one head", lambda: len(heads := {block("el", n, "latest")["hash"] for n in SEQUENCERS}) == 1 and heads)
+    outcome.require(not until(stack.active, 5), "Go has started a sequencer on its outdated head")
+    need("the start by hand", lambda: [ask("node", n, "admin_startSequencer", *top) for n in SEQUENCERS
+                                       if ask("con", n, "conductor_leader")] and stack.active(), 30, 1)
+    m.settle()
+    m.crash("node", m.active())
+    m.finish()
+
+
 def killed(stack, outcome, victim):
     m = Migration(stack, outcome)
     gaps = []

@@ -113,6 +113,7 @@ VICTIMS = {"node": "the active op-node", "ours": "our conductor beside it", "go"
            "command": "conductorctl"}
 MIGRATION_PLAYS = {
     "migrate_undisturbed": Play(migration.undisturbed, migration.undisturbed.__doc__, migration.SETTINGS),
+    "migrate_stuck": Play(migration.stuck, migration.stuck.__doc__, migration.SETTINGS),
     **{f"migrate_kill_{victim}": Play(partial(migration.killed, victim=victim),
                                       f"the same, and {text} is killed at each step", migration.SETTINGS)
        for victim, text in VICTIMS.items()}}

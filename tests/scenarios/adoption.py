@@ -26,7 +26,8 @@ def add_voters(s):
 
 @scenario(**UNMANAGED)
 def a_trial_without_pauses_beside_go(s):
-    """The joiners lack --paused, and one finds Go's sequencer. It pauses, and no resume stops that sequencer or starts another."""
+    """The joiners lack --paused, and one finds Go's sequencer. It pauses. No resume or transfer stops that
+    sequencer, or starts another."""
     with under_go(s) as go:
         go.elect()
         active = cl.wait_for(lambda: s.sequencing_nodes() == [go.leader.node] and go.leader.node, 10, "Go's transfer")
@@ -44,9 +45,18 @@ def a_trial_without_pauses_beside_go(s):
         for target in (active, s.others(active)[0], active):
             s.transfer(s.c.wait_leader(), target)
             s.wait_moving(15)
-        s.c.stop()
-        s.wait_moving()
+        said = active.ctl("halt", "--yes", "--timeout", "1", code=1)
+        assert "NOT HALTED" in said and "the chain is halted" not in said, said
+        active.call("conductor_endHalt")
+        s.wait_moving(15)
         assert not [e for kind in COMMANDS for e in s.c.journal_events(kind, since_ms)]
+
+        for conductor in go.running():
+            conductor.is_paused = True
+        active.node_call("admin_stopSequencer")
+        time.sleep(6)  # That is longer than the wait for another cluster's blocks.
+        assert not s.starts(since_ms), "a halt under Go was ended"
+        s.c.stop()
 
 
 @scenario(form=False, nodes=1)
@@ -70,8 +80,9 @@ def resume_on_a_terminal(node, answer):
     terminal, stdin = pty.openpty()
     try:
         os.write(terminal, f"{answer}\n".encode())
-        return subprocess.run([node.cluster.bin_dir / "conductorctl", "--rpc", f"http://127.0.0.1:{node.rpc_port}", "resume",
-                               "--node", node.name], stdin=stdin, capture_output=True, text=True, timeout=60, check=False)
+        return subprocess.run([node.cluster.bin_dir / "conductorctl", "--rpc", f"http://127.0.0.1:{node.rpc_port}",
+                               "resume", "--node", node.name],
+                              stdin=stdin, capture_output=True, text=True, timeout=60, check=False)
     finally:
         os.close(stdin)
         os.close(terminal)
@@ -130,7 +141,8 @@ def a_transfer_does_not_wait_for_the_block(s):
 
 @scenario(**UNMANAGED)
 def the_first_head_is_committed_by_hand(s):
-    """After all storage is deleted, the paused leader accepts op-node's head, and rejects an older block with the reason."""
+    """After all storage is deleted, the paused leader accepts op-node's head, and rejects an older block with
+    the reason."""
     for n in s.c.nodes:
         n.start_op_node("--sequencer.stopped")
     s.begin()
@@ -183,7 +195,7 @@ def unmanaged_op_nodes_are_upgraded(s):
 
 @scenario(**UNMANAGED, like="kona", block_time_ms=500)
 def a_sequencer_runs_before_its_conductor(s):
-    """kona builds on rejected blocks. They are not taken for another cluster's, so a resume lets the cluster commit them."""
+    """kona builds on rejected blocks. They are not taken for another cluster's, so the cluster can be resumed."""
     first = s.c.nodes[0]
     for n in s.c.nodes:
         n.start_op_node(*([] if n is first else ["--sequencer.stopped"]))

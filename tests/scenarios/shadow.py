@@ -1,6 +1,7 @@
 """Shadow mode beside a stand-in for the Go op-conductor. tests/real_stack plays the same with the real one."""
 import contextlib
 import json
+import shutil
 import signal
 import subprocess
 import threading
@@ -66,7 +67,7 @@ class Trial:
     def assert_in_charge(self, who):
         """Asserts that the next blocks are committed by "go" or by "us", and not by the other."""
         is_ours = who == "us"
-        cl.wait_for(lambda: all(c.is_paused == is_ours for c in self.go.running()), 10, f"Go to leave the chain to {who}")
+        cl.wait_for(lambda: all(c.is_paused == is_ours for c in self.go.running()), 10, "Go's pause or resume")
         self.s.wait_moving(1)
         commits, head = len(self.go.commits), self.s.c.head()
         self.s.wait_moving(3)
@@ -164,7 +165,8 @@ def a_shadow_forwards_calls(s):
             assert "token" in refusal(lambda m=method: cl.rpc(follower.rpc_port, m))
         for command in ("status", "doctor"):
             said = " ".join(t.ctl(follower, command).split())
-            assert f"Go op-conductor is in charge, and leads on {active.name}" in said and "would work now" in said, said
+            assert f"Go op-conductor is in charge, and leads on {active.name}" in said, said
+            assert "would work now" in said, said
         members = {m["id"]: m for m in t.shadow(active)["members"]}
         assert members[active.name]["commits_read"] > 0 and members[active.name]["commits_unreadable"] == 0
 
@@ -176,9 +178,13 @@ def a_shadow_forwards_calls(s):
         t.go[follower].start()
         follower.stop()
         assert f"{follower.name} does not answer" in t.ctl(active, "shadow", "take-over", "--yes", code=1)
+        s.others(active, follower)[0].stop()
+        cl.wait_for(lambda: "has no leader" in t.shadow(active)["obstacle"] and not t.findings(active, "error"), 15,
+                    "doctor to see no error in the lost quorum")
         t.assert_in_charge("go")
 
-        s.start(follower)
+        for n in s.others(active):
+            s.start(n)
         t.wait_switchable("on")
         t.switch("take-over")
         assert cl.rpc(active.rpc_port, "conductor_leader")
@@ -262,6 +268,27 @@ def go_refuses_a_hand_back(s):
         assert calls.index(COMMIT) < calls.index("conductor_resume")
 
 
+@scenario(**UNMANAGED)
+def an_op_node_is_down_in_a_hand_back(s):
+    """Go cannot be resumed beside a dead op-node. The hand-back refuses. If it has begun, that Go conductor does not
+    keep the leadership."""
+    with shadowing(s) as t:
+        t.switch("take-over")
+        active, heir = t.active(), t.nodes[(t.active().index + 1) % len(t.nodes)]
+        heir.stop_op_node()
+        s.wait_seen(heir, "node_down")
+        assert f"the op-node of {heir.name} does not answer" in t.ctl(active, "shadow", "hand-back", "--yes", code=1)
+        t.revive(heir)
+        t.wait_switchable("off")
+        t.go[active].before[COMMIT] = heir.stop_op_node
+        assert "not every Go conductor" in t.ctl(active, "shadow", "hand-back", "--yes", code=1)
+        t.go.elect()
+        assert t.active() is heir and t.go[heir].is_paused
+        s.wait_moving(4)
+        t.revive(heir)
+        t.assert_in_charge("go")
+
+
 VICTIMS = {
     "op_node": lambda t, node, command: node.stop_op_node(),
     "go": lambda t, node, command: t.go[node].stop(),
@@ -275,13 +302,13 @@ def interrupt(t, name, victim):
     """Starts a switch, and kills the victim on the active node when that has begun it."""
     node, has_begun = t.active(), threading.Event()
     offset = node.log_path.stat().st_size
-    with subprocess.Popen([t.s.c.bin_dir / "conductorctl", "--rpc", t.socket(t.s.others(node)[0]), "shadow", name, "--yes"],
-                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
+    words = [t.s.c.bin_dir / "conductorctl", "--rpc", t.socket(t.s.others(node)[0]), "shadow", name, "--yes"]
+    with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
         if name == "hand-back":
             t.go[node].before[COMMIT] = lambda: (VICTIMS[victim](t, node, command), has_begun.set())
             assert has_begun.wait(30)
         else:
-            cl.wait_for(lambda: b"A takeover from the Go" in node.log_path.read_bytes()[offset:], 30, "the takeover", 0.001)
+            cl.wait_for(lambda: b"A takeover from the Go" in node.log_path.read_bytes()[offset:], 30, name, 0.001)
             VICTIMS[victim](t, node, command)
         t.s.wait_moving(4)
         t.revive(node)
@@ -302,7 +329,8 @@ def a_switch_is_interrupted(s):
 
 @scenario(**UNMANAGED)
 def a_shadow_loses_its_storage(s):
-    """An emptied node forwards commits while Go is in charge, and no longer after a takeover."""
+    """An emptied node forwards commits while Go is in charge, and no longer after a takeover. If all are emptied then,
+    doctor's advice brings the chain back."""
     with shadowing(s) as t:
         for who, mode in (("go", "on"), ("us", "off")):
             node = t.active()
@@ -315,6 +343,20 @@ def a_shadow_loses_its_storage(s):
             assert who == "go" or len(t.go.commits) == commits
             t.assert_in_charge(who)
             t.switch("take-over")
+
+        s.stop_on_one_head()
+        for n in t.nodes:
+            shutil.rmtree(n.raft_dir)
+        s.start_all()
+        cl.wait_for(lambda: "leave Go paused" in t.ctl(node, "doctor", code=None), 15, "doctor's advice")
+        assert "does not know who is in charge" in t.ctl(node, "status", code=None)
+        s.c.stop()
+        for n in t.nodes:
+            del s.node_flags[n.index][1]
+        s.start_all()
+        wait_one_cluster(*t.nodes)
+        t.ctl(node, "unpause", "--all")
+        t.assert_in_charge("us")
 
 
 @scenario(**UNMANAGED)

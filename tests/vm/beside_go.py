@@ -72,7 +72,8 @@ class Chain:
             reader.on(vm, swap[:-1])
             self.move_go(vm, MOVED_PORT)
             reader.on(vm, [f"{swap[-1]} --yes"])
-        cl.wait_for(lambda: "would work now" in self.c.vms[0].shell("conductorctl status", check=False), 30, "the trial")
+        first = self.c.vms[0]
+        cl.wait_for(lambda: "would work now" in first.shell("conductorctl status", check=False), 30, "the trial")
 
 
 def try_with_the_installer(c, chain, reader):
@@ -106,7 +107,7 @@ def migrate_with_deploy(c, chain, reader):
     operator.common = f"RPC_PORT={OWN_PORT}\n{shadow}"
     operator.deploy()
     operator.common += "\nSET=raft.snapshot-threshold=300"
-    assert "Go op-conductor sequences there" in operator.deploy(code=1)
+    assert "Go op-conductor sequences there" in operator.deploy("--wait", "20", code=1)
     chain.go.elect()
     chain.wait_go_commits()
     operator.deploy()

@@ -14,6 +14,7 @@
  * pause.c ends a halt, and also implements the commands for a halt by pausing.
  */
 #include "rpcd/ctl/cluster/cluster.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "shared/base/clock.h"
 
 #include <inttypes.h>
@@ -77,7 +78,7 @@ static void explain_failure(const struct conductor_status *status, const struct 
                                                                                      : last->problem);
         if (!is_final(last))
             step = "Run halt again";
-        else if (last->reason != REASON_FORBIDDEN)
+        else if (last->reason != REASON_FORBIDDEN && strstr(last->problem, SHADOW_HALT_TEXT) == NULL)
             step = by_pausing;
     } else if (route == ROUTE_UNSUPPORTED) {
         step = by_pausing;
@@ -215,7 +216,7 @@ int ctl_halt(const struct ctl_request *req)
     const uint64_t end_ms = clock_mono_ms() + timeout_ms;
     status = cluster_wait(req, has_stopped, NULL, timeout_ms);
     const bool is_state_unknown = has_stopped(status, NULL) && is_sequencer_state_unknown(req, self, leader, end_ms);
-    if (is_ordered(status))
+    if (is_ordered(status) && (req->is_json || !expected_other_conductor(status)))
         print_outcome(req, status, is_state_unknown);
     const char *sequencer = conductor_status_find_sequencer(status),
                *unreported = preflight_find_unreported_sequencer(status);
@@ -228,7 +229,12 @@ int ctl_halt(const struct ctl_request *req)
                 "op-node has stopped: some clients continue without their conductor\n",
                 unreported);
     const bool is_already_named = sequencer != NULL && unreported != NULL && strcmp(unreported, sequencer) == 0;
-    if (is_ordered(status) && sequencer != NULL && !is_already_named)
+    if (is_ordered(status) && expected_other_conductor(status))
+        fprintf(stderr,
+                "conductorctl: THE CHAIN IS NOT HALTED: %s builds blocks without this cluster. If another conductor "
+                "runs the chain, halt it there. Otherwise call admin_stopSequencer on that op-node\n",
+                sequencer);
+    else if (is_ordered(status) && sequencer != NULL && !is_already_named)
         fprintf(stderr,
                 "conductorctl: no block is committed any more, but the sequencer of %s has not stopped: call "
                 "admin_stopSequencer on its op-node, or stop that\n",

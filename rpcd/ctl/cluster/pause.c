@@ -58,12 +58,19 @@ static int switch_one(const struct ctl_request *req)
 
 int ctl_pause(const struct ctl_request *req)
 {
+    struct conductor_status *status = NULL;
     const int code = req->is_all ? switch_all(req, false, CALL_TIMEOUT_LONG_MS) : switch_one(req);
     if (code == CTL_OK && !req->is_all)
         cluster_print_done(req);
-    else if (code == CTL_OK)
+    if (code != CTL_OK || !req->is_all)
+        return code;
+    (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &status);
+    if (status->shadow.mode != SHADOW_OFF)
+        cluster_print_line(req, "the Go op-conductor is in charge, and is not affected");
+    else
         cluster_print_line(
             req, "a sequencer that is running continues, without failover. To stop the chain: conductorctl halt");
+    ctl_status_free(status);
     return code;
 }
 

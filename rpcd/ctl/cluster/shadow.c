@@ -98,7 +98,8 @@ static int print_result(const struct ctl_request *req, const struct conductor_st
         return CTL_REFUSED;
     }
     if (!has_result(s, is_takeover)) {
-        fprintf(stderr, "conductorctl: %s is still in charge: %s%s%s\n", in_charge, s->shadow.cancelled,
+        fprintf(stderr, "conductorctl: %s is still in charge: %s%s%s\n", in_charge,
+                s->shadow.cancelled[0] != '\0' ? s->shadow.cancelled : "another command has switched back",
                 s->shadow.go_error[0] != '\0' ? ". The last failed call to Go was " : "", s->shadow.go_error);
         return CTL_REFUSED;
     }

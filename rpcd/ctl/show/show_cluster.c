@@ -21,6 +21,9 @@ static void describe_member(const struct conductor_status *s, const struct membe
     const bool waits = m->is_self && s->wait != WAIT_NONE;
     if (!m->is_current)
         member_describe_absence(m, ret);
+    else if (m->is_leader && s->shadow.mode != SHADOW_OFF)
+        snprintf(ret, STATE_SIZE, "leads the shadowing cluster, %s%s", readiness,
+                 m->is_sequencing ? ", sequencing" : "");
     else if (m->is_leader)
         snprintf(ret, STATE_SIZE, "leads, %s, %s%s%s", readiness, m->is_sequencing ? "sequencing" : "not sequencing",
                  waits ? ", waits for " : "", waits ? s->wait_name : "");

@@ -78,6 +78,14 @@ static bool may_start_with_cluster(const struct facts *f)
     return f->opts->start_active && is_new_chain(f);
 }
 
+/* Returns whether this node's op-node has another conductor: it commits its blocks, but none of them to this cluster.
+ * Even after a resume, this node must then start no sequencer, which could end a halt under that conductor. */
+static bool commits_elsewhere(const struct fence *fence, const struct facts *f)
+{
+    return fence_sees_uncommitted_blocks(fence, f) && !f->cluster.has_had_head && f->node.sequencer == SEQUENCER_RUNS &&
+           f->node.health.conductor_enabled == NODE_YES && f->progress.failed_ns == 0;
+}
+
 struct required_pause fence_required_pause(const struct fence *fence, const struct facts *f)
 {
     const struct known_cluster *k = &f->cluster;
@@ -93,6 +101,8 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
         if (facts_has_found_sequencer(f) && f->node.sequencer == SEQUENCER_RUNS && !was_resumed &&
             k->leadership == LEADERSHIP_ELSEWHERE)
             return (struct required_pause){PAUSE_BESIDE_SEQUENCER, "its sequencer runs, but its cluster has no block"};
+        if (commits_elsewhere(fence, f))
+            return (struct required_pause){PAUSE_BESIDE_SEQUENCER, "its op-node commits to another conductor"};
         /* A leader pauses when any member sees a sequencer outside the cluster. Members report that only if the cluster
          * is at risk of a split brain: it is new, has no blocks yet, or shares servers with another cluster. The pause
          * does not end when that sequencer falls silent, because the sequencer may come back. An operator must decide

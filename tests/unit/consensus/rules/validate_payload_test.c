@@ -260,6 +260,12 @@ static void a_new_cluster_rejects_the_blocks_of_another_one(void **state)
     in = question(51, 1, 1);
     in.is_new_cluster = true;
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
+    members.of[0].is_self = true;
+    members.of[0].head = in.block;
+    assert_int_equal(ask(&in).action, PAYLOAD_EXTEND); /* an operator commits op-node's head */
+    in.is_sequencing = true;
+    assert_int_equal(ask(&in).rc, OC_ENOTYET);
+    members.of[0].head = make_block(50, 1);
     grant_permit(&in); /* its sequencer was started since */
     assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
 }

@@ -124,6 +124,7 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--raft.start-active", "", OPTIONS_CONFIG_ERROR, {"needs --raft.initial-members"}},
     {REQUIRED "--shadow.go-rpc=http://127.0.0.1:8558 -- op-node", "", OPTIONS_CONFIG_ERROR, {"unmanaged op-node"}},
     {REQUIRED "--shadow.go-rpc=http://localhost:8547 --rpc.port=8547", "", OPTIONS_CONFIG_ERROR, {"another port"}},
+    {REQUIRED "--shadow.go-rpc=http://127.0.0.1:8558 --raft.max-level=5", "", OPTIONS_CONFIG_ERROR, {"level 6"}},
     {REQUIRED "--shadow.go-rpc=8558", "", OPTIONS_CONFIG_ERROR, {"shadow.go-rpc"}},
     {REQUIRED "--raft.witness -- b", "", OPTIONS_CONFIG_ERROR, {"--raft.witness"}},
     {REQUIRED "-- op-node --sequencer.stopped=false", "", OPTIONS_CONFIG_ERROR, {"--sequencer.stopped=false"}},
