@@ -32,7 +32,7 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "a has been paused for 30 minutes"
-              description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl resume` there when maintenance is finished."
+              description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
               runbook: docs/runbooks.md#opconductorpaused
       - {eval_time: 4m, alertname: OpConductorStopped}
       - eval_time: 6m

@@ -59,9 +59,11 @@ oc_add_scenarios(tls plain_to_tls wrong_certificates)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(shadow a_shadow_leaves_op_node_alone a_shadow_forwards_calls a_shadow_loses_its_storage)
 oc_add_scenarios(switches taking_over_and_handing_back go_restarts_after_a_takeover go_refuses_a_hand_back
-                 returning_to_go_after_its_removal an_op_node_is_down_in_a_hand_back)
-oc_add_scenarios(interrupted_switches a_switch_is_interrupted_conductor a_switch_is_interrupted_go
-                 a_switch_is_interrupted_command a_switch_is_interrupted_op_node a_switch_is_interrupted_rpcd)
+                 returning_to_go_after_its_removal)
+oc_add_scenarios(interrupted_switches a_switch_is_interrupted_conductor a_switch_is_interrupted_rpcd
+                 a_switch_is_interrupted_command)
+oc_add_scenarios(switches_and_clients a_switch_is_interrupted_go a_switch_is_interrupted_op_node
+                 an_op_node_is_down_in_a_hand_back)
 oc_add_scenarios(adoption a_trial_without_pauses_beside_go the_files_of_go_are_recognized unpause_keeps_an_ordered_halt
                  a_transfer_does_not_wait_for_the_block the_first_head_is_committed_by_hand
                  a_sequencer_runs_before_its_conductor)
