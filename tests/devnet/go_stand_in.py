@@ -55,6 +55,7 @@ class GoConductor:
         self.cluster, self.node = cluster, node
         self.server = self.port = None
         self.is_paused = False
+        self.action_lock = threading.Lock()  # A pause waits for a start or stop that is in progress.
         self.calls = []  # The names of the methods that were called.
         self.before = {}  # Maps a method to a function that runs once before it, and may raise RefusalError.
 
@@ -96,7 +97,8 @@ class GoConductor:
             except OSError as e:
                 raise RefusalError("cannot resume because failed to get sequencer active status") from e
         if method in ("pause", "resume"):
-            self.is_paused = method == "pause"
+            with self.action_lock:
+                self.is_paused = method == "pause"
             return None
         servers = [{"id": c.node.name, "addr": "go", "suffrage": 0} for c in self.cluster.conductors.values()]
         getters = {"leader": self.leads(), "paused": self.is_paused, "active": not self.is_paused,
@@ -180,6 +182,6 @@ class GoCluster:
                     self.progress_time = time.monotonic()
                 elif conductor.server is None or time.monotonic() > self.progress_time + STALL_S:
                     self.elect()
-            if conductor.server is not None and not conductor.is_paused:
-                with contextlib.suppress(OSError, cl.RpcError):
+            with conductor.action_lock, contextlib.suppress(OSError, cl.RpcError):
+                if conductor.server is not None and not conductor.is_paused:
                     conductor.control_sequencer()

@@ -8,9 +8,12 @@ import json
 import re
 import shlex
 import sys
+import tempfile
 import tomllib
 
 from support import ROOT, cl, run_cases, running_cluster
+from go_stand_in import GoCluster
+from outside import OutsideNode
 
 SOURCE = tomllib.loads((ROOT / "rpcd/methods/descriptions.toml").read_text(encoding="utf-8"))
 CLASSES = {"string": str, "integer": int, "boolean": bool, "null": type(None), "object": dict, "array": list}
@@ -117,6 +120,7 @@ def provoke_errors(d, lead, follower):
             ("conductor_leader", 1), ("conductor_restartWorker",), ("conductor_restartWorker", 1),
             ("conductor_restartWorker", "nobody"), ("conductor_events", None, 0), ("conductor_nodeLogs",),
             ("conductor_commitUnsafePayload", {}), ("optimism_outputAtBlock", "one"), ("conductor_acceptLoss",),
+            ("conductor_handBack",),
             ("conductor_adoptHead", 1, "0x" + "1" * 64), ("conductor_demoteVoter", "nobody", 0),
             ("conductor_removeServer", follower.name, 999), ("conductor_discardCost", "remove", "nobody"),
             ("conductor_discardCost", "accept-loss"), ("conductor_discardCost", "adopt-head", "0x" + "1" * 64, 1),
@@ -137,6 +141,7 @@ def operate(d, c, lead, follower):
     summary = json.loads(fetch(lead.rpc_port, "GET", "/status.json", "")[1])  # now it has a halt and a next step
     d.check(summary, {"$ref": "#/components/schemas/Summary"}, "/status.json")
     d.call(lead, "conductor_endHalt")
+    d.call(lead, "conductor_takeOver")
     d.call(lead, "conductor_undrain", follower.name)
     for name in ("conductor_pause", "conductor_resume", "conductor_overrideLeader", "conductor_reload",
                  "conductor_restartWorker", "conductor_stopNode", "conductor_startNode", "conductor_restartNode"):
@@ -205,6 +210,19 @@ def rewind(d, c):
     assert d.call(lead, "conductor_discardedPayload", head["number"] + 1)
 
 
+def shadow(d, bin_dir):
+    with tempfile.TemporaryDirectory() as directory, cl.Cluster(directory, nodes=1, bin_dir=bin_dir) as c:
+        *ports, go_port = cl.free_ports(5)
+        node = c.nodes[0] = OutsideNode(c, 0, ports)
+        with GoCluster([node]).listening_on({node: go_port}):
+            node.start(True, [f"--shadow.go-rpc=http://127.0.0.1:{go_port}"])
+            cl.wait_for(lambda: (status := node.try_status()) and status["shadow"]["mode"] == "on", 20, "shadow mode")
+            d.call(node, "conductor_status")
+            d.call(node, "conductor_handBack")
+            d.refused(node, "conductor_takeOver")
+            d.refused(node, "conductor_halt", "a test")
+
+
 def described(bin_dir):
     with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flashblocks=True) as c:
         lead = c.wait_sequencer()
@@ -234,6 +252,7 @@ def described(bin_dir):
         cl.wait_for(lambda: (d.call(node, "conductor_status")["client"] or {}).get("unknown_fork"), 15, "the fork")
 
         rewind(d, c)
+        shadow(d, bin_dir)
         # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence.
         assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
         assert set(d.types) - d.seen_types == {"Evidence"}, set(d.types) - d.seen_types

@@ -52,7 +52,7 @@ def a_trial_without_pauses_beside_go(s):
         assert not [e for kind in COMMANDS for e in s.c.journal_events(kind, since_ms)]
 
         for conductor in go.running():
-            conductor.is_paused = True
+            cl.rpc(conductor.port, "conductor_pause")
         active.node_call("admin_stopSequencer")
         time.sleep(6)  # That is longer than the wait for another cluster's blocks.
         assert not s.starts(since_ms), "a halt under Go was ended"

@@ -388,14 +388,15 @@ static void test_probe(void **state)
     probe(mute, 100);
     assert_int_equal(probe_rc, OC_EDEADLINE);
     close(fd);
-    probe(mute, WAIT_MS);
-    assert_non_null(strstr(probe_text, "connect: connection refused"));
-    /* nobody listens yet: it is tried again */
+    /* The port stays bound, or another test could take it meanwhile. */
     fd = socket(AF_INET, SOCK_STREAM, 0);
     addr.sin_port = 0;
     assert_int_equal(bind(fd, (struct sockaddr *)&addr, sizeof addr), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&addr, &len), 0);
     snprintf(mute, sizeof mute, "127.0.0.1:%u", ntohs(addr.sin_port));
+    probe(mute, WAIT_MS);
+    assert_non_null(strstr(probe_text, "connect: connection refused"));
+    /* nobody listens yet: it is tried again */
     unsigned answers = probe_answers;
     assert_non_null(peer_probe_start(a.peers, mute, 600, on_probe, NULL));
     run_for(200);
