@@ -34,7 +34,7 @@ static void explain_level(const struct core *core, unsigned level, char ret_text
     while (m + 1 < all->members + all->count && peers_announced_level(core->peers, m->id) >= level)
         m++;
     core_server_name(core, m->id, name);
-    snprintf(ret_text, TEXT_SIZE, "this needs level %d on every member, and %.64s %s", level, name,
+    snprintf(ret_text, TEXT_SIZE, "this needs level %u on every member, and %.64s %s", level, name,
              peers_announced_level(core->peers, m->id) == 0
                  ? "has not connected yet: start it, or remove it"
                  : "has a lower one: upgrade it, or remove its --raft.max-level");

@@ -333,32 +333,6 @@ static int check_health(const struct check *c)
     return 0;
 }
 
-/* Returns an op-node argument that would make op-node sequence without the conductor, or not at all. Returns NULL if
- * there is none. */
-static const char *find_bad_argument(char *const *argv)
-{
-    static const char *const must_be_true[] = {"sequencer.stopped", "conductor.enabled", "sequencer.enabled"};
-
-    for (; *argv != NULL; argv++) {
-        const char *name = *argv;
-        size_t len = strcspn(name, "=");
-        bool value;
-
-        if (name[0] != '-')
-            continue;
-        name += name[1] == '-' ? 2 : 1;
-        len -= (size_t)(name - *argv);
-        if (strncmp(name, "rpc.admin-state", len) == 0 && len == strlen("rpc.admin-state"))
-            return *argv;
-        for (size_t i = 0; i < sizeof must_be_true / sizeof must_be_true[0]; i++) {
-            if (len == strlen(must_be_true[i]) && memcmp(name, must_be_true[i], len) == 0 && name[len] == '=' &&
-                go_parse_bool(name + len + 1, &value) == 0 && !value)
-                return *argv;
-        }
-    }
-    return NULL;
-}
-
 static int check_command(const struct check *c)
 {
     struct options *o = c->opts;
@@ -382,7 +356,7 @@ static int check_command(const struct check *c)
     const char *program = o->node_argv[0];
     if (strstr(program, "://") != NULL || program[strcspn(program, "=/")] == '=')
         return FAIL_CONFIG(c, "the op-node command must begin with the program: set variables in the environment");
-    const char *bad = find_bad_argument(o->node_argv);
+    const char *bad = options_find_bad_argument(o->node_argv);
     if (bad != NULL)
         return FAIL_CONFIG(c,
                            "drop the op-node argument \"%.200s\": op-node must start as a stopped sequencer with the "

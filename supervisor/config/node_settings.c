@@ -74,3 +74,27 @@ void options_read_sync_mode(struct options *opts, const struct given *given)
     opts->node_uses_el_sync =
         opts->node_engine_sync || (mode != NULL && strcasecmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0);
 }
+
+const char *options_find_bad_argument(char *const *argv)
+{
+    static const char *const must_be_true[] = {"sequencer.stopped", "conductor.enabled", "sequencer.enabled"};
+
+    for (; *argv != NULL; argv++) {
+        const char *name = *argv;
+        size_t len = strcspn(name, "=");
+        bool value;
+
+        if (name[0] != '-')
+            continue;
+        name += name[1] == '-' ? 2 : 1;
+        len -= (size_t)(name - *argv);
+        if (strncmp(name, "rpc.admin-state", len) == 0 && len == strlen("rpc.admin-state"))
+            return *argv;
+        for (size_t i = 0; i < sizeof must_be_true / sizeof must_be_true[0]; i++) {
+            if (len == strlen(must_be_true[i]) && memcmp(name, must_be_true[i], len) == 0 && name[len] == '=' &&
+                go_parse_bool(name + len + 1, &value) == 0 && !value)
+                return *argv;
+        }
+    }
+    return NULL;
+}

@@ -57,6 +57,10 @@ void options_read_safe_lag(struct options *opts, const struct given *given);
  * block. */
 void options_read_sync_mode(struct options *opts, const struct given *given);
 
+/* Returns an op-node argument that would make op-node sequence without the conductor, or not at all. Returns NULL if
+ * there is none. */
+const char *options_find_bad_argument(char *const *argv);
+
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, but nothing is expanded, and a
  * newline counts as a blank. *ret_argv is NULL-terminated, and the caller frees it with one free(). Returns 0,
  * OC_ESYNTAX (an open quote or a trailing backslash) or -ENOMEM. */

@@ -53,6 +53,7 @@ options: {configMap: {name: {{ $name }}-options}}
 - raft.replace-voter-after
 - rollup-boost.healthcheck-timeout
 - rpc.tls.allow-plain
+- rpc.transfer-wait
 {{- end }}
 
 {{/* It repeats the reloadable flags of options. If a required flag moves there, the old pods still need it here. */}}
