@@ -117,9 +117,8 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
         if (faccessat(s->dir_fd, GO_LOG_FILE, F_OK, 0) == 0)
             return storage_report(s, OC_ECONFLICT,
                                   "%s is the storage of the Go op-conductor (" GO_LOG_FILE
-                                  "), whose cluster this conductor cannot join. "
-                                  "Keep these files, because that cluster needs them for its quorum, and follow "
-                                  "docs/migrate.md",
+                                  "), whose cluster needs these files for its quorum. "
+                                  "To run beside it, with another --raft.storage.dir, follow docs/migrate.md",
                                   s->dir);
         if (has_data || foreign[0] != 0)
             return storage_report(s, OC_ECONFLICT,

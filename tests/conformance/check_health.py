@@ -8,6 +8,7 @@ import time
 
 import exposition
 import loglines
+from check_payloads import VECTORS, commit
 from fakenode import HEADER, FakeNode, l2_block, sync_status
 from fixtures import QuietCluster, cl, directory, wait_rpc
 from report import load, match
@@ -278,6 +279,9 @@ def check_start_error(row, all_):
 
 def check_already_running(all_):
     node = all_.nodes["plain"]
+    # A sequencer whose head rises without any commit would be taken for another conductor's, and never be stopped.
+    envelope = VECTORS["bedrock"]["envelope"]
+    assert "error" in commit(node, {"executionPayload": {**envelope["executionPayload"], "blockNumber": "0x1"}})
     offset = len(node.log_text())
     all_.set("plain", {"answers": {"admin_startSequencer": '"error":{"code":-32000,"message":"sequencer already running"}'}})
 
