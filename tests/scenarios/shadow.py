@@ -6,10 +6,11 @@ import signal
 import subprocess
 import threading
 import time
+from http.client import HTTPConnection
 
 from forming import empty_disk
 from go_stand_in import GoCluster, RefusalError, number_of
-from scene import OutsideNode, cl, scenario, variants, wall_ms
+from scene import OutsideNode, WitnessNode, cl, scenario, variants, wall_ms
 from self_repair import listed, wait_one_cluster
 
 UNMANAGED = {"form": False, "kinds": dict.fromkeys(range(3), OutsideNode), "block_time_ms": 500}
@@ -190,6 +191,34 @@ def a_shadow_forwards_calls(s):
         assert cl.rpc(active.rpc_port, "conductor_leader")
         refusal(lambda: cl.rpc(active.rpc_port, "conductor_pause"))
         assert not active.call("conductor_paused")
+
+
+def fetch(port, path):
+    with contextlib.closing(HTTPConnection("127.0.0.1", port, timeout=5)) as connection:
+        connection.request("GET", path)
+        return connection.getresponse().read().decode()
+
+
+@scenario(**{**UNMANAGED, "nodes": 4, "kinds": {**UNMANAGED["kinds"], 3: WitnessNode}})
+def a_shadow_with_a_witness_and_monitoring(s):
+    """A witness has no Go conductor, and prevents no switch. The page and the metrics say who is in charge."""
+    witness = s.c.nodes.pop()
+    with shadowing(s) as t:
+        node, [metrics_port] = s.others(t.active())[0], cl.free_ports(1)
+        s.c.nodes = [*t.nodes, witness]
+        witness.start()
+        witness.wait_consensus()
+        t.ctl(node, "add-voter", witness.name, witness.consensus_addr)
+        node.stop()
+        s.node_flags[node.index] += ["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={metrics_port}"]
+        s.start(node)
+        for command, mode in (("take-over", "on"), ("hand-back", "off")):
+            t.wait_switchable(mode)
+            headline = json.loads(fetch(node.rpc_port, "/status.json"))["verdict"]
+            assert ("Go op-conductor is in charge" in headline) == (mode == "on"), headline
+            metrics = fetch(metrics_port, "/metrics").splitlines()
+            assert {f"op_conductor_shadowing {int(mode == 'on')}", "op_conductor_halted 0"} <= set(metrics)
+            t.switch(command)
 
 
 @scenario(**UNMANAGED)
