@@ -86,8 +86,9 @@ static bool has_succeeded(struct go_conductor *go, const char *what, const struc
 
 static const cJSON *find_result(const cJSON *batch, uint64_t id)
 {
-    const cJSON *answer;
-    cJSON_ArrayForEach(answer, batch) if (field_number(answer, "id") == id) return field_get(answer, "result");
+    for (const cJSON *answer = batch != NULL ? batch->child : NULL; answer != NULL; answer = answer->next)
+        if (field_number(answer, "id") == id)
+            return field_get(answer, "result");
     return NULL;
 }
 

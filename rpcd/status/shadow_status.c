@@ -28,8 +28,7 @@ static bool is_witness(const struct page_server *s)
 const struct page_server *shadow_find_go_leader(const struct page_consensus *p)
 {
     const struct page_server *leader = NULL;
-    FOR_EACH_SERVER(s, p)
-    {
+    FOR_EACH_SERVER (s, p) {
         if (!is_current(s) || s->report.shadow.go_leads == 0)
             continue;
         if (leader != NULL)
@@ -43,8 +42,7 @@ const struct page_server *shadow_find_go_leader(const struct page_consensus *p)
 static bool find_missing_conductor(const struct page_consensus *p, char ret_text[TEXT_SIZE])
 {
     unsigned sequencers = 0;
-    FOR_EACH_SERVER(s, p)
-    {
+    FOR_EACH_SERVER (s, p) {
         if (!is_current(s))
             return OBSTACLE("%.64s does not answer", s->id);
         if (is_witness(s))
@@ -55,10 +53,10 @@ static bool find_missing_conductor(const struct page_consensus *p, char ret_text
         if (s->report.shadow.go_state == GO_UNREACHABLE)
             return OBSTACLE("the Go conductor on %.64s does not answer", s->id);
     }
-    FOR_EACH_SERVER(s, p)
-    if (!is_witness(s) && s->report.shadow.go_members != sequencers)
-        return OBSTACLE("the Go conductor on %.64s lists %u members, but this cluster has %u beside an op-node", s->id,
-                        s->report.shadow.go_members, sequencers);
+    FOR_EACH_SERVER (s, p)
+        if (!is_witness(s) && s->report.shadow.go_members != sequencers)
+            return OBSTACLE("the Go conductor on %.64s lists %u members, but this cluster has %u beside an op-node",
+                            s->id, s->report.shadow.go_members, sequencers);
     return false;
 }
 
@@ -72,8 +70,7 @@ static bool find_takeover_obstacle(const struct page_consensus *p, const struct 
         return OBSTACLE("%.64s cannot read the commits of its op-node", active->id);
     if (r->shadow.last_number == 0 || r->shadow.last_number + 1 < r->unsafe_head.number)
         return OBSTACLE("the op-node of %.64s does not commit through its RPC port", active->id);
-    FOR_EACH_SERVER(s, p)
-    {
+    FOR_EACH_SERVER (s, p) {
         const bool is_needed = s == active || (s->suffrage == SUFFRAGE_VOTER && s->is_drained == 0 && !is_witness(s));
         if (is_needed && s->report.reason != READY_OK)
             return OBSTACLE("%.64s is not ready: %s", s->id, ready_reason_texts(s->report.reason)->name);
@@ -84,9 +81,9 @@ static bool find_takeover_obstacle(const struct page_consensus *p, const struct 
 static bool find_hand_back_obstacle(const struct page_consensus *p, const struct page_server *go_leader,
                                     char ret_text[TEXT_SIZE])
 {
-    FOR_EACH_SERVER(s, p)
-    if (s->report.reason == READY_NODE_DOWN)
-        return OBSTACLE("the op-node of %.64s does not answer, so its Go conductor cannot be resumed", s->id);
+    FOR_EACH_SERVER (s, p)
+        if (s->report.reason == READY_NODE_DOWN)
+            return OBSTACLE("the op-node of %.64s does not answer, so its Go conductor cannot be resumed", s->id);
     if (go_leader->report.reason != READY_OK && strcmp(go_leader->id, p->leader_id) != 0)
         return OBSTACLE(
             "Go leads on %.64s, which is not ready (%s): repair it, or transfer Go's leadership on Go's own "
@@ -132,8 +129,8 @@ void shadow_put_json(const struct status *s, const struct page_consensus *p, str
     const uint64_t tokenless_ms = s->shadow.tokenless_ms;
     char obstacle[TEXT_SIZE];
     bool is_used = mode != SHADOW_OFF || s->shadow.is_configured;
-    FOR_EACH_SERVER(server, p)
-    is_used = is_used || server->report.shadow.go_state != GO_NOT_CONFIGURED;
+    FOR_EACH_SERVER (server, p)
+        is_used = is_used || server->report.shadow.go_state != GO_NOT_CONFIGURED;
     if (!is_used) {
         text_put(out, "null");
         return;
@@ -150,7 +147,7 @@ void shadow_put_json(const struct status *s, const struct page_consensus *p, str
     text_add_json(out, s->shadow.error);
     text_put(out, ",\"tokenless_calls\":%s,\"members\":[",
              tokenless_ms != 0 && clock_mono_ms() < tokenless_ms + TOKENLESS_RECENT_MS ? "true" : "false");
-    FOR_EACH_SERVER(server, p)
-    put_member(server, server == p->servers, out);
+    FOR_EACH_SERVER (server, p)
+        put_member(server, server == p->servers, out);
     text_put(out, "]}");
 }
