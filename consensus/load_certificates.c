@@ -113,7 +113,7 @@ static bool load_install(struct load *l)
         LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(l->certificates);
     /* Every reload sends the files again, even if they are unchanged. The digest avoids reinstalling them, because
-     * installing certificates closes all peer connections and fails the forwarded calls on them. */
+     * installing certificates replaces all peer connections, which can lose the forwarded calls on them. */
     if (n->core.peers != NULL && memcmp(n->certificates_digest, l->digest, sizeof l->digest) != 0) {
         memcpy(n->certificates_digest, l->digest, sizeof l->digest);
         peers_set_certificates(n->core.peers, l->certificates, l->tls->allow_plain != 0);

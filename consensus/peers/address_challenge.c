@@ -60,8 +60,8 @@ void peer_echo_challenge(const struct peer *peer, const struct frame_challenge *
 {
     const struct dialer *dialers[] = {&peer->control, &peer->log};
     for (unsigned i = 0; i < 2; i++)
-        if (dialers[i]->state == DIAL_HELLO && dialers[i]->conn->is_connected)
-            send_proof(dialers[i]->conn, challenge);
+        if (dialers[i]->state == DIAL_HELLO && dialers[i]->pending->is_connected)
+            send_proof(dialers[i]->pending, challenge);
 }
 
 bool conn_must_prove(const struct conn *c)

@@ -70,9 +70,9 @@ void hint_put_reached(const struct peers *p, struct frame_report *report)
 {
     unsigned count = 0;
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
-        if (peer->control.state == DIAL_UP) {
+        if (peer->control.established != NULL) {
             report->reached[count].id = peer->id;
-            report->reached[count++].ip = peer->control.conn->ip;
+            report->reached[count++].ip = peer->control.established->ip;
         }
 }
 

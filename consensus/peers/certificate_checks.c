@@ -36,7 +36,7 @@ static bool has_own_name(const struct conn *c, const struct member_names *names,
 static bool keeps_members_valid(const struct peers *p, const struct member_names *names, char reason[NAMES_REASON_SIZE])
 {
     for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
-        if (peer->control.state == DIAL_UP && !has_own_name(peer->control.conn, names, reason))
+        if (peer->control.established != NULL && !has_own_name(peer->control.established, names, reason))
             return false;
     return certificates_check_own_name(p->certificates, names, reason);
 }

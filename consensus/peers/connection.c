@@ -258,7 +258,7 @@ static void on_status_report(struct conn *c, const struct frame_report *report)
  * dialed control connection is up, because buffered bytes can still arrive from a process that has exited. */
 static bool report_progress(const struct peer *peer)
 {
-    if (peer == NULL || peer->control.state != DIAL_UP)
+    if (peer == NULL || peer->control.established == NULL)
         return false;
     peer->peers->events.progress(peer->peers->events.ctx, peer->id);
     return true;
@@ -355,7 +355,7 @@ static void note_progress(struct conn *c)
     c->progress_ms = c->received_ms;
     if (report_progress(peer)) {
         frame_put_progress(&out);
-        conn_send_small(peer->control.conn, &out);
+        conn_send_small(peer->control.established, &out);
     }
 }
 

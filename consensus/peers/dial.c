@@ -13,18 +13,19 @@
 #define RETRY_MAX_MS 500
 #define RETRY_REFUSED_MS 1000
 
-static void close_conn(struct dialer *d)
+static void close_conn(struct conn **c)
 {
-    if (d->conn != NULL)
-        conn_close(d->conn);
-    d->conn = NULL;
+    if (*c != NULL)
+        conn_close(*c);
+    *c = NULL;
 }
 
 void dialer_close(struct dialer *d)
 {
     name_lookup_cancel(d->lookup);
     d->lookup = NULL;
-    close_conn(d);
+    close_conn(&d->pending);
+    close_conn(&d->established);
     d->state = DIAL_WAIT;
     d->deadline_ms = UINT64_MAX;
     d->is_suspect = false;
@@ -95,6 +96,7 @@ static void note_refusal(struct peer *peer, const char *what, const char *reason
 
 static void refused(struct dialer *d, const char *text)
 {
+    close_conn(&d->established);
     note_refusal(d->peer, "Another conductor refuses this one, or its address belongs to another server", text);
     /* Look up the host name again, because the member may have moved and another server may now have its old
      * address. */
@@ -103,23 +105,32 @@ static void refused(struct dialer *d, const char *text)
     report_gone(d);
 }
 
+static void on_established_down(struct dialer *d)
+{
+    LOG_DEBUG("Connection to another conductor ended", LOG_S("peer", d->peer->name), LOG_U("purpose", d->purpose));
+    d->established = NULL;
+    if (d->state == DIAL_UP)
+        d->state = DIAL_WAIT;
+    d->backoff_ms = 0;
+    d->is_suspect = d->purpose == PURPOSE_CONTROL;
+    dialer_retry_now(d, false);
+}
+
 static void on_down(struct conn *c, int rc, const char *refusal)
 {
     struct dialer *d = c->owner;
-    bool was_up = d->state == DIAL_UP;
-    d->conn = NULL;
     d->peer->is_plain = conn_may_retry_in_plaintext(c);
+    if (c == d->established) {
+        on_established_down(d);
+        return;
+    }
+    d->pending = NULL;
     if (d->peer->is_plain) {
         note_refusal(d->peer, "Connecting to another conductor without TLS, because TLS failed",
                      refusal != NULL ? refusal : err_text(OC_ENOTLS));
         wait_and_retry(d, RETRY_MIN_MS);
     } else if (refusal != NULL) {
         refused(d, refusal);
-    } else if (was_up) {
-        LOG_DEBUG("Connection to another conductor ended", LOG_S("peer", d->peer->name), LOG_U("purpose", d->purpose));
-        d->state = DIAL_WAIT;
-        d->backoff_ms = 0;
-        dialer_retry_now(d, d->purpose == PURPOSE_CONTROL);
     } else {
         dial_failed(d, rc);
     }
@@ -145,10 +156,13 @@ static void on_up(struct conn *c)
         if (is_known)
             snprintf(text, sizeof text, "server %s %s", c->hello.name,
                      strcmp(c->hello.name, d->peer->name) == 0 ? "has another storage" : "uses this address");
-        close_conn(d);
+        close_conn(&d->pending);
         refused(d, text);
         return;
     }
+    close_conn(&d->established);
+    d->established = c;
+    d->pending = NULL;
     if (d->hint.ss_family != AF_UNSPEC)
         d->addr = d->hint;
     d->hint.ss_family = AF_UNSPEC;
@@ -179,13 +193,13 @@ static void dial_addr(struct dialer *d)
 {
     const struct sockaddr_storage *addr = d->hint.ss_family != AF_UNSPEC ? &d->hint : &d->addr;
     int rc;
-    d->conn =
+    d->pending =
         conn_dial(d->peer->peers, (const struct sockaddr *)addr, d->peer->is_plain, d->purpose, on_up, on_down, d, &rc);
-    if (d->conn == NULL) {
+    if (d->pending == NULL) {
         dial_failed(d, rc);
         return;
     }
-    d->conn->dialed_peer = d->peer;
+    d->pending->dialed_peer = d->peer;
     d->state = DIAL_HELLO;
     d->deadline_ms = clock_mono_ms() + HELLO_TIMEOUT_MS;
 }
@@ -233,23 +247,25 @@ void dialer_retry_now(struct dialer *d, bool is_suspect)
     uint64_t now_ms = clock_mono_ms();
     /* TCP retransmits a lost SYN only after a second. If a connection attempt has been pending for a while, starting a
      * new one is faster. */
-    if (d->state == DIAL_HELLO && !d->conn->is_connected && now_ms - d->conn->opened_ms > RETRY_MAX_MS) {
-        close_conn(d);
+    if (d->state == DIAL_HELLO && !d->pending->is_connected && now_ms - d->pending->opened_ms > RETRY_MAX_MS) {
+        close_conn(&d->pending);
         schedule_redial(d, 0);
     }
     if (d->state != DIAL_WAIT)
         return;
-    if (is_suspect)
+    if (is_suspect && d->established == NULL)
         d->is_suspect = true;
     /* Leave the dial to the next peers_tick, because the caller may be inside a connection callback. */
     d->deadline_ms = now_ms;
 }
 
-void dialer_renew(struct dialer *d)
+void dialer_renew(struct dialer *d, bool keeps_established)
 {
+    if (!keeps_established)
+        close_conn(&d->established);
     if (d->state != DIAL_HELLO && d->state != DIAL_UP)
         return;
-    close_conn(d);
+    close_conn(&d->pending);
     wait_and_retry(d, 0);
 }
 
@@ -261,7 +277,7 @@ static bool is_overdue(const struct dialer *d, uint64_t now_ms)
     struct sockaddr_storage unused;
     if (now_ms >= d->deadline_ms)
         return true;
-    if (d->conn->has_tcp || now_ms < d->conn->opened_ms + HINT_CONNECT_TIMEOUT_MS)
+    if (d->pending->has_tcp || now_ms < d->pending->opened_ms + HINT_CONNECT_TIMEOUT_MS)
         return false;
     return d->hint.ss_family != AF_UNSPEC || find_hint(d, &unused);
 }
@@ -273,7 +289,7 @@ void dialer_tick(struct dialer *d, uint64_t now_ms)
         return;
     }
     if (d->state == DIAL_HELLO && is_overdue(d, now_ms)) {
-        close_conn(d);
+        close_conn(&d->pending);
         dial_failed(d, UV_ETIMEDOUT);
     }
 }

@@ -97,6 +97,14 @@ bool conn_may_retry_in_plaintext(const struct conn *c)
     return c->peers->allows_plain && c->tls != NULL && c->has_tcp && !c->is_connected;
 }
 
+/* A new connection takes three round trips, which on a long link or a busy machine is more than the election timeout. A
+ * leader that closed the old one first would step down meanwhile. */
+static void renew(struct dialer *d, const struct certificates *certificates)
+{
+    const struct conn *c = d->established;
+    dialer_renew(d, c != NULL && c->tls != NULL && tls_stream_is_trusted(c->tls, certificates));
+}
+
 void peers_set_certificates(struct peers *p, struct certificates *certificates, bool allows_plain)
 {
     struct conn *next;
@@ -106,8 +114,8 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
     /* Redial all members, so that both sides check each other's current certificates now. During a CA rotation, no
      * connection in use then depends on the old CA when the members later stop trusting it. */
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
-        dialer_renew(&peer->control);
-        dialer_renew(&peer->log);
+        renew(&peer->control, certificates);
+        renew(&peer->log, certificates);
     }
     for (struct conn *c = p->conns; c != NULL; c = next) {
         next = c->next;

@@ -48,8 +48,8 @@ static void send_reports(struct peers *p, uint64_t now_ms)
     hint_put_reached(p, &report);
     frame_put_report(&out, &report);
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next)
-        if (peer->control.state == DIAL_UP)
-            conn_send_small(peer->control.conn, &out);
+        if (peer->control.established != NULL)
+            conn_send_small(peer->control.established, &out);
     for (struct conn *c = p->conns, *next; c != NULL; c = next) {
         next = c->next;
         if (is_from_newer_member(c))
@@ -227,10 +227,10 @@ void peers_send(struct peers *p, uint64_t id, const struct wire_msg *msg)
     /* Each member has two connections: one for entries and snapshots (`log`), and one for heartbeats and other messages
      * (`control`). Send no heartbeat while the first is down. The member could receive no entries, and heartbeats would
      * keep it from electing a leader that can reach it. */
-    if (peer != NULL && msg->kind == WIRE_APPEND && peer->log.state != DIAL_UP)
+    if (peer != NULL && msg->kind == WIRE_APPEND && peer->log.established == NULL)
         return;
-    if (d != NULL && d->state == DIAL_UP) {
-        conn_send_msg(d->conn, msg);
+    if (d != NULL && d->established != NULL) {
+        conn_send_msg(d->established, msg);
         return;
     }
     if (is_log)
@@ -249,23 +249,23 @@ void peers_request_block(struct peers *p, uint64_t id, const struct block_id *bl
     struct frame_out out = {.payload_len = 0};
     const struct peer *peer = peers_find(p, id);
     frame_put_block_request(&out, block);
-    if (peer != NULL && peer->control.state == DIAL_UP && peer->proposal_level >= LEVEL_RETAINED_PAYLOADS)
-        conn_send_small(peer->control.conn, &out);
+    if (peer != NULL && peer->control.established != NULL && peer->proposal_level >= LEVEL_RETAINED_PAYLOADS)
+        conn_send_small(peer->control.established, &out);
 }
 
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e)
 {
     const struct peer *peer = peers_find(p, id);
-    if (peer != NULL && peer->log.state == DIAL_UP)
-        conn_send_block(peer->log.conn, number, e);
+    if (peer != NULL && peer->log.established != NULL)
+        conn_send_block(peer->log.established, number, e);
 }
 
 int peers_check_calls(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
-    if (peer == NULL || peer->control.state != DIAL_UP)
+    if (peer == NULL || peer->control.established == NULL)
         return OC_ECLOSED;
-    return (peer->control.conn->hello.features & FEATURE_CALLS) != 0 ? 0 : OC_EVERSION;
+    return (peer->control.established->hello.features & FEATURE_CALLS) != 0 ? 0 : OC_EVERSION;
 }
 
 void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call)
@@ -273,7 +273,7 @@ void peers_send_call(struct peers *p, uint64_t id, const struct frame_call *call
     struct frame_out out = {.payload_len = 0};
     if (peers_check_calls(p, id) != 0)
         return;
-    struct conn *c = peers_find(p, id)->control.conn;
+    struct conn *c = peers_find(p, id)->control.established;
     frame_put_call(&out, call);
     if (conn_queued_bytes(c) <= CALL_QUEUE_MAX_BYTES)
         conn_send_small(c, &out);
@@ -352,7 +352,7 @@ uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
 bool peers_is_connected(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
-    return peer != NULL && peer->control.state == DIAL_UP && peer->log.state == DIAL_UP;
+    return peer != NULL && peer->control.established != NULL && peer->log.established != NULL;
 }
 
 bool peers_is_dialed(const struct peers *p)

@@ -64,9 +64,9 @@ int peers_listen(struct peers *p, const char *host, uint16_t port, uint16_t *ret
                  size_t text_size);
 void peers_set_address(struct peers *p, const char *host_port);
 void peers_set_formation(struct peers *p, const struct frame_formation *formation);
-/* Enables TLS, and takes ownership of the certificates. A later call with renewed certificates redials all members, and
- * closes the connections of peers that are no longer trusted. With allows_plain, plaintext connections are also
- * accepted and dialed. */
+/* Enables TLS, and takes ownership of the certificates. A later call with renewed certificates redials all members,
+ * which stay connected meanwhile, and closes the connections of peers that are no longer trusted. With allows_plain,
+ * plaintext connections are also accepted and dialed. */
 void peers_set_certificates(struct peers *p, struct certificates *certificates, bool allows_plain);
 /* Sets the initial and optional members, whose names count like those of members when certificates are checked. The
  * list is borrowed. */

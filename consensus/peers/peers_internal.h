@@ -64,7 +64,9 @@ struct dialer {
     unsigned attempt;
     uint64_t nonce; /* The process_nonce in the member's last hello. A new value shows that the member restarted. */
     struct name_lookup *lookup;
-    struct conn *conn;
+    struct conn *pending; /* The connection of the dial in DIAL_HELLO. */
+    /* The connection that carries messages, or NULL. Outside DIAL_UP, it is the one that dialer_renew is replacing. */
+    struct conn *established;
     struct sockaddr_storage addr; /* The member's last resolved or working address. */
     bool addr_known;              /* The next dial needs no DNS lookup. */
     /* An alternative address to dial instead of `addr` (address_hints.c), or AF_UNSPEC for none. */
@@ -275,8 +277,9 @@ bool hint_find(const struct peers *p, const char *host_port, const struct sockad
 void dialer_close(struct dialer *d);
 /* Skips the backoff before the next dial. If is_suspect is true and that dial fails, the peer is reported as exited. */
 void dialer_retry_now(struct dialer *d, bool is_suspect);
-/* Closes the connection and redials, without reporting the peer as exited. */
-void dialer_renew(struct dialer *d);
+/* Redials, without reporting the peer as exited. If keeps_established is true, the established connection carries
+ * messages until the new one is established or refused. */
+void dialer_renew(struct dialer *d, bool keeps_established);
 void dialer_tick(struct dialer *d, uint64_t now_ms);
 uint64_t dialer_deadline_ms(const struct dialer *d);
 

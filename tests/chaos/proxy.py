@@ -5,6 +5,7 @@ It needs no root.
     proxy.py NAME=LISTEN_PORT=TARGET_PORT…
 
 A conductor says its name in the first frame of a connection, so each direction between two nodes is a link of its own.
+TLS hides that name, so all encrypted connections count as coming from a node named "tls".
 Each line of JSON on stdin sets the rule of one link. The proxy ends when stdin ends:
 
     {"from": NAME, "to": NAME, "blocked": bool, "delay_ms": N, "loss": 0…1, "bytes_per_s": N, "loses_large": bool}
@@ -25,6 +26,7 @@ import sys
 HEADER_BYTES = 72
 PAYLOAD_BYTES_AT = 8
 HELLO_MAX_BYTES = 8192
+TLS_HANDSHAKE = b"\x16\x03"
 CHUNK_BYTES = 64 << 10
 QUEUE_BYTES = 1 << 20
 RETRANSMIT_S = 0.2
@@ -137,6 +139,8 @@ class Direction:
 async def read_hello(reader, names):
     """The first frame and the name in it."""
     data = await reader.readexactly(HEADER_BYTES)
+    if data.startswith(TLS_HANDSHAKE):
+        return data, "tls"
     size = int.from_bytes(data[PAYLOAD_BYTES_AT:PAYLOAD_BYTES_AT + 4], "little")
     if size > HELLO_MAX_BYTES:
         raise ValueError("not a hello")

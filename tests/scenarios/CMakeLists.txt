@@ -56,6 +56,7 @@ oc_add_scenarios(incidents elections_state_their_cause stalls_are_recorded_once 
 oc_add_scenarios(genesis waiting_for_a_future_genesis_headless waiting_for_a_future_genesis_adopted
                  leadership_moves_before_genesis_headless leadership_moves_before_genesis_adopted)
 oc_add_scenarios(tls plain_to_tls wrong_certificates)
+oc_add_scenarios(tls_renewal renewal_on_long_links)
 oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(shadow a_shadow_leaves_op_node_alone a_shadow_forwards_calls a_shadow_loses_its_storage
                  a_shadow_with_a_witness_and_monitoring)

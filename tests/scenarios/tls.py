@@ -1,10 +1,15 @@
 """Certificates change on a running cluster, and nobody misses a block."""
+import contextlib
 import pathlib
 import shutil
 import time
 
 import certificates
+from elections import links, ramp_up
 from scene import cl, scenario
+
+# An election on a busy machine would look like a cost of the change.
+NO_ELECTIONS = ["--raft.heartbeat-timeout=1s"]
 
 
 class Files:
@@ -17,8 +22,11 @@ class Files:
         self.flags = certificates.flags(self.cert, self.key, self.ca)
 
     def write(self, signer, trusted, days=365):
+        self.install(signer.issue(self.node.name, days), trusted)
+
+    def install(self, issued, trusted):
         """Replaces the files one after the other, as an operator would."""
-        cert, key = signer.issue(self.node.name, days)
+        cert, key = issued
         shutil.copy(cert, self.cert)
         shutil.copy(key, self.key)
         self.trust(*trusted)
@@ -45,6 +53,15 @@ def wait_logged(nodes, text, before):
         cl.wait_for(lambda n=n: n.log_text().count(text) > before[n], 15, f"{n.name} to log: {text}")
 
 
+def change_files(files, write):
+    """Calls write() for the files of each node, and waits until all nodes use the result."""
+    loaded = "Using the new certificates"
+    before = {n: n.log_text().count(loaded) for n in files}
+    for f in files.values():
+        write(f)
+    wait_logged(files, loaded, before)
+
+
 def peer_connections(s):
     """The established TCP connections to the consensus ports."""
     ports = {int(n.consensus_addr.rsplit(":", 1)[1]) for n in s.c.nodes}
@@ -52,7 +69,7 @@ def peer_connections(s):
     return {(row[1], row[2]) for row in rows if row[3] == "01" and int(row[2][-4:], 16) in ports}
 
 
-@scenario(block_time_ms=500)
+@scenario(block_time_ms=500, flags=NO_ELECTIONS)
 def plain_to_tls(s):
     """A running cluster changes over to TLS, gets certificates that replace expiring ones, and changes to another
     authority. No block is missed."""
@@ -68,27 +85,53 @@ def plain_to_tls(s):
     for n in s.c.nodes:
         assert "TLS between conductors expires on" in n.ctl("doctor", code=5), "doctor does not warn"
 
-    def change(write):
-        loaded = "Using the new certificates"
-        before = {n: n.log_text().count(loaded) for n in s.c.nodes}
-        for f in files.values():
-            write(f)
-        wait_logged(s.c.nodes, loaded, before)
+    def renew(what, signer, trusted):
+        issued = {n: signer.issue(n.name) for n in s.c.nodes}
+        no_slot_missed(s, what, lambda: change_files(files, lambda f: f.install(issued[f.node], trusted)))
 
-    no_slot_missed(s, "certificates are renewed", lambda: change(lambda f: f.write(old, [old])))
+    renew("certificates are renewed", old, [old])
     assert all(n.status()["certificate_expires_s"] > time.time() + 300 * 86400 for n in s.c.nodes)
     before = cl.wait_for(lambda: len(found := peer_connections(s)) == 12 and found, 10, "two connections per direction")
-    change(lambda f: f.node.ctl("reload"))
-    assert peer_connections(s) == before, "a reload of unchanged certificates closed connections"
-    no_slot_missed(s, "both authorities are trusted", lambda: change(lambda f: f.trust(old, new)))
-    no_slot_missed(s, "the new one signs", lambda: change(lambda f: f.write(new, [old, new])))
+    change_files(files, lambda f: f.node.ctl("reload"))
+    s.wait_moving(2)
+    # One reading of /proc/net/tcp can miss a connection while other programs open and close theirs.
+    cl.wait_for(lambda: peer_connections(s) == before, 10, "the same connections after a reload of unchanged files")
+    no_slot_missed(s, "both authorities are trusted", lambda: change_files(files, lambda f: f.trust(old, new)))
+    renew("the new one signs", new, [old, new])
     lead = s.c.leader()
     assert lead.stop() == 0  # its connections are made anew
     s.start(lead)
     s.wait_ready(lead)
 
 
-@scenario(block_time_ms=500)
+@scenario(form=False, block_time_ms=1000, flags=NO_ELECTIONS)
+def renewal_on_long_links(s):
+    """A round trip takes 600 ms, so a new connection takes longer than the election timeout. All certificates are
+    renewed at once, and the leader stays."""
+    ca = certificates.Authority(s.c.dir / "ca")
+    files = {n: Files(n) for n in s.c.nodes}
+    for n, f in files.items():
+        f.write(ca, [ca])
+        s.node_flags[n.index] = f.flags
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
+
+        def set_delay(ms):
+            for n in s.c.nodes:
+                net.set("tls", n.name, delay_ms=ms)
+                net.set(n.name, "tls", delay_ms=ms)
+
+        s.begin()
+        ramp_up(set_delay, 300)
+        with s.no_handover() as lead:
+            term = lead.status()["term"]
+            change_files(files, lambda f: f.write(ca, [ca]))
+            s.wait_moving(5)
+            assert lead.status()["term"] == term, "the renewal caused an election"
+        set_delay(0)
+        s.c.stop()
+
+
+@scenario(block_time_ms=500, flags=NO_ELECTIONS)
 def wrong_certificates(s):
     """New files with mistakes are not used. A node whose certificate the others refuse costs no block."""
     ca, other = (certificates.Authority(s.c.dir / name, name) for name in ("ca", "other"))

@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <openssl/ssl.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -253,9 +254,59 @@ static void test_authority_that_is_not_trusted_any_more(void **state)
     use(&b, &ca, "seq-1", 30, false);
     expect_connected();
     use(&a, &other_ca, "seq-0", 30, false);
+    assert_false(peers_is_connected(a.peers, b.self.raft_id));
     run_for(NOT_CONNECTED_MS);
     assert_false(peers_is_connected(a.peers, b.self.raft_id));
     assert_false(peers_is_dialed(a.peers));
+}
+
+static void connect_with_tls(void)
+{
+    open_both();
+    use(&a, &ca, "seq-0", 30, false);
+    use(&b, &ca, "seq-1", 30, false);
+    expect_connected();
+    for (unsigned waited_ms = 0; !are_connected() && waited_ms < WAIT_MS; waited_ms += 10)
+        run_for(10);
+}
+
+/* Each side's renewal also ends the handshakes that the other's has begun. */
+static void test_renewals_keep_the_members_connected(void **state)
+{
+    (void)state;
+    connect_with_tls();
+    for (unsigned turns = 0; turns < 10; turns++) {
+        use(&a, &ca, "seq-0", 30, false);
+        for (unsigned i = 0; i < turns; i++) {
+            run_for(1);
+            assert_true(are_connected());
+        }
+        const unsigned before = b.connected;
+        use(&b, &ca, "seq-1", 30, false);
+        assert_true(are_connected());
+        assert_true(run_until(&b.connected, before + 1, WAIT_MS));
+    }
+    assert_int_equal(a.gone + b.gone, 0);
+}
+
+/* The operator must learn of it now, and not when the old connection happens to end. */
+static void test_refused_renewal_ends_the_old_connection(void **state)
+{
+    (void)state;
+    connect_with_tls();
+    use(&a, &ca, "seq-0", -1, false);
+    for (unsigned waited_ms = 0; peers_is_connected(a.peers, b.self.raft_id) && waited_ms < WAIT_MS; waited_ms += 10)
+        run_for(10);
+    assert_false(peers_is_connected(a.peers, b.self.raft_id));
+}
+
+static void test_member_exits_during_a_renewal(void **state)
+{
+    (void)state;
+    connect_with_tls();
+    use(&a, &ca, "seq-0", 30, false);
+    side_close(&b);
+    assert_true(run_until(&a.gone, 1, WAIT_MS));
 }
 
 /* ---- non-members ---- */
@@ -371,9 +422,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_plain_allowed, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_new_authority, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_authority_that_is_not_trusted_any_more, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_renewals_keep_the_members_connected, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_refused_renewal_ends_the_old_connection, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_member_exits_during_a_renewal, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_client_without_certificate, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_handshake_during_a_change, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_half_handshakes, rig_setup, rig_teardown),
     };
+    (void)signal(SIGPIPE, SIG_IGN); /* Every worker ignores it too. */
     return cmocka_run_group_tests(tests, setup, NULL);
 }
