@@ -57,16 +57,17 @@ def restart_failed_signers(s, restart):
     *failed, healthy = s.c.nodes
     for n in failed:
         s.switch(n, gossip_drop_out=100)
-    started = time.monotonic()
-    for _ in range(5):
-        if (lead := s.c.wait_sequencer(30)) is healthy:
-            break
+    started, restarts = time.monotonic(), 0
+    while (lead := s.c.wait_sequencer(30)) is not healthy:
+        # Each failed voter leads once more after its first restart, which makes four. The order of the turns only
+        # biases an election, so one more can be needed.
+        assert restarts < 5, f"{healthy.name} has not led after five restarts"
+        restarts += 1
         time.sleep(max(0, started + 3 - time.monotonic()))
         restart(lead)
         started = time.monotonic()
         s.wait_ready(lead)
         s.switch(lead, gossip_drop_out=100)
-    assert lead is healthy, f"{healthy.name} has not led after five restarts"
     s.leads_for(healthy, 5)
 
 
