@@ -226,7 +226,7 @@ static int on_hello(struct conn *c, const struct frame_hello *h)
     c->is_proven = c->tls != NULL && peer != NULL; /* With TLS, the certificate proves the member's identity. */
     if (peer != NULL) {
         if (c->tls != NULL)
-            peer->is_plain = false;
+            peer_return_to_tls(peer);
         /* The member is reachable again, so dial it without waiting for the backoff. */
         dialer_retry_now(&peer->control, false);
         dialer_retry_now(&peer->log, false);

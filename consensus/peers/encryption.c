@@ -99,10 +99,20 @@ bool conn_may_retry_in_plaintext(const struct conn *c)
 
 /* A new connection takes three round trips, which on a long link or a busy machine is more than the election timeout. A
  * leader that closed the old one first would step down meanwhile. */
-static void renew(struct dialer *d, const struct certificates *certificates)
+static void renew(struct dialer *d)
 {
+    const struct peers *p = d->peer->peers;
     const struct conn *c = d->established;
-    dialer_renew(d, c != NULL && c->tls != NULL && tls_stream_is_trusted(c->tls, certificates));
+    dialer_renew(d, c != NULL && (c->tls != NULL ? tls_stream_is_trusted(c->tls, p->certificates) : p->allows_plain));
+}
+
+void peer_return_to_tls(struct peer *peer)
+{
+    struct dialer *dialers[] = {&peer->control, &peer->log};
+    peer->is_plain = false;
+    for (unsigned i = 0; i < 2; i++)
+        if (dialers[i]->state == DIAL_UP && dialers[i]->established->tls == NULL)
+            renew(dialers[i]);
 }
 
 void peers_set_certificates(struct peers *p, struct certificates *certificates, bool allows_plain)
@@ -114,8 +124,9 @@ void peers_set_certificates(struct peers *p, struct certificates *certificates, 
     /* Redial all members, so that both sides check each other's current certificates now. During a CA rotation, no
      * connection in use then depends on the old CA when the members later stop trusting it. */
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
-        renew(&peer->control, certificates);
-        renew(&peer->log, certificates);
+        peer->is_plain = false;
+        renew(&peer->control);
+        renew(&peer->log);
     }
     for (struct conn *c = p->conns; c != NULL; c = next) {
         next = c->next;

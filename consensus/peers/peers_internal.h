@@ -196,6 +196,8 @@ int conn_choose_tls(struct conn *c, const uint8_t *at, size_t n);
 int conn_process_encrypted(struct conn *c, size_t n);
 /* Returns whether a dialed connection failed during the TLS handshake, and may be retried in plaintext. */
 bool conn_may_retry_in_plaintext(const struct conn *c);
+/* Replaces the plaintext connections to a member. Call it when that member has shown that TLS works. */
+void peer_return_to_tls(struct peer *peer);
 
 /* ---- certificate_checks.c ---- */
 /* Checks that the peer's certificate is for the server that its hello names. If not, returns false with the reason in

@@ -309,6 +309,31 @@ static void test_member_exits_during_a_renewal(void **state)
     assert_true(run_until(&a.gone, 1, WAIT_MS));
 }
 
+static bool is_any_plain(void)
+{
+    return *peers_refusal(a.peers, b.self.raft_id) != '\0' || *peers_refusal(b.peers, a.self.raft_id) != '\0';
+}
+
+static void test_plaintext_ends_with_the_repair(void **state)
+{
+    (void)state;
+    open_both();
+    use(&a, &ca, "seq-0", 30, true);
+    use(&b, &other_ca, "seq-1", 30, true);
+    expect_connected();
+    for (unsigned waited_ms = 0; !are_connected() && waited_ms < WAIT_MS; waited_ms += 10)
+        run_for(10);
+    assert_true(is_any_plain());
+    const unsigned before = a.connected;
+    use(&b, &ca, "seq-1", 30, true);
+    for (unsigned waited_ms = 0; is_any_plain() && waited_ms < WAIT_MS; waited_ms++) {
+        assert_true(are_connected());
+        run_for(1);
+    }
+    assert_false(is_any_plain());
+    assert_true(run_until(&a.connected, before + 1, WAIT_MS));
+}
+
 /* ---- non-members ---- */
 
 static int call(const struct side *s)
@@ -425,6 +450,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_renewals_keep_the_members_connected, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_refused_renewal_ends_the_old_connection, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_member_exits_during_a_renewal, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_plaintext_ends_with_the_repair, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_client_without_certificate, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_handshake_during_a_change, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_half_handshakes, rig_setup, rig_teardown),
