@@ -101,17 +101,32 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    m->id, m->unsafe_head.number, s->consensus_head.number);
 }
 
+/* A cluster without blocks leaves a sequencer alone that it has found running, until a commit shows that it belongs
+ * here. Its leader then waits for an operator although it is not paused. */
+static bool waits_in_vain_for_a_commit(const struct conductor_status *s)
+{
+    return s->is_leader && s->wait == WAIT_OPERATOR && s->readiness == READY_UNHEALTHY && s->self->is_sequencing &&
+           !s->consensus_head.is_known && s->shadow.mode == SHADOW_OFF &&
+           (s->self->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;
+}
+
 static void check_first_commit(struct doctor_report *r, const struct conductor_status *s)
 {
     if (expected_other_conductor(s))
         doctor_add(
             r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
-            "if another conductor runs this chain, leave this cluster paused, and see migrate.md. Otherwise give "
-            "that op-node --conductor.enabled and this cluster's address, or stop its sequencer with "
+            "if another conductor runs this chain, restart every conductor of this cluster with --shadow.go-rpc or "
+            "--paused, and see migrate.md. Otherwise give that op-node --conductor.enabled and this cluster's address, "
+            "or stop its sequencer with "
             "admin_stopSequencer. Then run conductorctl unpause --all",
             "%s builds blocks, but this cluster has committed none. Its op-node commits to another conductor or "
             "to none, or this cluster rejects its blocks",
             conductor_status_find_sequencer(s));
+    else if (waits_in_vain_for_a_commit(s))
+        doctor_add(r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
+                   "op-node's log shows why its commits fail. Give it this conductor's address, and its token if "
+                   "--rpc.jwt-secret is set: see access.md",
+                   "%s leads, but its sequencer builds no blocks, and has committed none to this cluster", s->node);
 }
 
 /* Reports a stall that no finding already in `r` explains. The leader's wait reason would show the stall, but only the

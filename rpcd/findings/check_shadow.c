@@ -46,9 +46,10 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
     char text[DOCTOR_TEXT_SIZE];
     doctor_describe_shadowing(s, text);
     if (is_undecided(s)) {
-        doctor_add(r, DOCTOR_ERROR, FINDING_SHADOWING,
-                   "after a takeover, leave Go paused: let this node rejoin, or if all storage is lost, remove "
-                   "--shadow.go-rpc everywhere. If there was no takeover, start or resume the Go conductor",
+        doctor_add(r, DOCTOR_ERROR, s->self->go.state == GO_PAUSED ? FINDING_GO_PAUSED : FINDING_GO_UNREACHABLE,
+                   "after a takeover, do not resume Go, but let this node rejoin. If all storage is lost, disable the "
+                   "Go conductors, give op-node and op-batcher their tokens, and remove --shadow.go-rpc everywhere: "
+                   "see migrate.md. If there was no takeover, start or resume the Go conductor",
                    "%s", text);
         return;
     }

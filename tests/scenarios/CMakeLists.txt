@@ -68,7 +68,7 @@ oc_add_scenarios(switches_and_clients a_switch_is_interrupted_go a_switch_is_int
                  an_op_node_is_down_in_a_hand_back)
 oc_add_scenarios(adoption a_trial_without_pauses_beside_go the_files_of_go_are_recognized unpause_keeps_an_ordered_halt
                  a_transfer_does_not_wait_for_the_block the_first_head_is_committed_by_hand
-                 a_sequencer_runs_before_its_conductor)
+                 a_sequencer_runs_before_its_conductor a_found_sequencer_cannot_commit)
 oc_add_scenarios(runbooks majority_lost_for_good)
 oc_add_scenarios(two_clusters a_lost_majority_comes_back a_leader_loses_its_storage)
 oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_again_managed

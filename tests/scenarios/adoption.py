@@ -59,6 +59,22 @@ def a_trial_without_pauses_beside_go(s):
         s.c.stop()
 
 
+@scenario(form=False, nodes=1, kinds={0: OutsideNode}, flags=["--healthcheck.unsafe-interval=2"])
+def a_found_sequencer_cannot_commit(s):
+    """A new cluster finds a running sequencer whose commits do not arrive. After the resume, doctor says so."""
+    node = s.c.nodes[0]
+    with under_go(s) as go:
+        go.leader.stop()
+        node.rpc_port = cl.free_ports(1)[0]
+        s.start_all()
+        node.wait_leading()
+        cl.wait_for(lambda: cl.try_resume(node), 20, "the resume", 0.5)
+        finding = cl.wait_for(lambda: errors(node).get("commits_elsewhere"), 15, "doctor to miss the commits")
+        assert "token" in finding["fix"] and finding["next_step"], finding
+        assert "paused" not in node.ctl("status", code=None).splitlines()[0]
+        s.c.stop()
+
+
 @scenario(form=False, nodes=1)
 def the_files_of_go_are_recognized(s):
     """The program is replaced, but the storage directory is still Go's. The message does not ask to move its files."""

@@ -377,8 +377,12 @@ def a_shadow_loses_its_storage(s):
         for n in t.nodes:
             shutil.rmtree(n.raft_dir)
         s.start_all()
-        cl.wait_for(lambda: "leave Go paused" in t.ctl(node, "doctor", code=None), 15, "doctor's advice")
+        cl.wait_for(lambda: "do not resume Go" in t.ctl(node, "doctor", code=None), 15, "doctor's advice")
         assert "does not know who is in charge" in t.ctl(node, "status", code=None)
+        wait_one_cluster(*t.nodes)
+        assert "refused" in t.ctl(node, "shadow", "hand-back", "--yes", code=1)
+        report = json.loads(t.ctl(node, "doctor", "--json", code=None))
+        assert [f["code"] for f in report if f["next_step"]] == ["go_paused"], report
         s.c.stop()
         for n in t.nodes:
             del s.node_flags[n.index][1]

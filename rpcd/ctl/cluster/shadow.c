@@ -40,7 +40,8 @@ static bool is_complete(const struct conductor_status *s, const char *unused)
 
 static bool has_result(const struct conductor_status *s, bool is_takeover)
 {
-    return is_at_rest(s, NULL) && route_check(s, NULL) == ROUTE_OPEN && (s->shadow.mode == SHADOW_OFF) == is_takeover;
+    return is_at_rest(s, NULL) && route_check(s, NULL) == ROUTE_OPEN && s->shadow.mode != SHADOW_UNCONFIRMED &&
+           (s->shadow.mode == SHADOW_OFF) == is_takeover;
 }
 
 static int ask_leader(const struct ctl_request *req, const char *method, const char *params)
