@@ -140,7 +140,9 @@ static bool update_round(struct conductor *c)
     const struct round_step step = round_update(&c->round, f, attempt_result_of(&c->attempt, f));
     if (step.has_timely_block)
         attempt_note_timely_block(&c->attempt);
-    if (step.outcome == ROUND_HELPED) {
+    /* A shadowing cluster commits no blocks that could end the round. A node that failed just before a hand-back would
+     * stay in hold-down, and so prevent every later takeover. */
+    if (step.outcome == ROUND_HELPED || facts_is_shadowing(f)) {
         attempt_note_helped(&c->attempt, keeps_repair(c, &step));
         tenure_note(&c->tenure, TENURE_HELPED, f->now_ns);
     }

@@ -61,7 +61,7 @@ oc_add_scenarios(cut_over cut_over_from_the_go_op_conductor)
 oc_add_scenarios(shadow a_shadow_leaves_op_node_alone a_shadow_forwards_calls a_shadow_loses_its_storage
                  a_shadow_with_a_witness_and_monitoring)
 oc_add_scenarios(switches taking_over_and_handing_back go_restarts_after_a_takeover go_refuses_a_hand_back
-                 returning_to_go_after_its_removal)
+                 returning_to_go_after_its_removal a_hand_back_just_after_a_failover)
 oc_add_scenarios(interrupted_switches a_switch_is_interrupted_conductor a_switch_is_interrupted_rpcd
                  a_switch_is_interrupted_command)
 oc_add_scenarios(switches_and_clients a_switch_is_interrupted_go a_switch_is_interrupted_op_node

@@ -357,6 +357,23 @@ def a_switch_is_interrupted(s):
 
 
 @scenario(**UNMANAGED)
+def a_hand_back_just_after_a_failover(s):
+    """The former leader is still in hold-down when Go takes charge. That does not prevent the next takeover."""
+    with shadowing(s) as t:
+        t.switch("take-over")
+        failed = s.c.wait_sequencer()
+        t.go.leader = next(t.go[n] for n in s.others(failed))
+        t.ctl(failed, "--yes", "drain", next(n.name for n in s.others(failed, t.active())))
+        cl.wait_for(lambda: t.shadow(failed).get("go_leader") == t.active().name, 10, "Go's new leader to be known")
+        s.switch(failed, freeze_head=1)
+        s.c.wait_sequencer(30, not_this=failed)
+        s.switch(failed, freeze_head=0)
+        t.switch("hand-back")
+        t.wait_switchable("on")
+        t.switch("take-over")
+
+
+@scenario(**UNMANAGED)
 def a_shadow_loses_its_storage(s):
     """An emptied node forwards commits while Go is in charge, and no longer after a takeover. If all are emptied then,
     doctor's advice brings the chain back."""
