@@ -117,8 +117,7 @@ static void check_first_commit(struct doctor_report *r, const struct conductor_s
             r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
             "if another conductor runs this chain, restart every conductor of this cluster with --shadow.go-rpc or "
             "--paused, and see migrate.md. Otherwise give that op-node --conductor.enabled and this cluster's address, "
-            "or stop its sequencer with "
-            "admin_stopSequencer. Then run conductorctl unpause --all",
+            "or stop its sequencer with admin_stopSequencer. Then run conductorctl unpause --all",
             "%s builds blocks, but this cluster has committed none. Its op-node commits to another conductor or "
             "to none, or this cluster rejects its blocks",
             conductor_status_find_sequencer(s));
