@@ -106,7 +106,7 @@ def hang_in_turn(stack, outcome):
         stack.processes.freeze("node", leader)
         frozen.append(leader)
     judge(stack, outcome, HANG_TIMEOUT_S + RESTART_MAX_S)
-    for n in frozen if not stack.settings.is_kona() else ():
+    for n in frozen if not stack.settings.is_rust() else ():
         outcome.require("SIGQUIT: quit" in stack.processes.log_path("node", n).read_text(errors="replace"),
                         f"the log of seq-{n} has no goroutine dump")
 

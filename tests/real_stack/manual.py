@@ -9,8 +9,8 @@ DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 EMERGENCIES = "emergencies.md"
 ELEMENT = re.compile(r"^ *```[^\n]*\n(?P<fenced>(?s:.*?))^ *```|^#+ +(?P<heading>.+)|^\n(?P<indented>(?: {4}.*\n)+)",
                      re.M)
-PLACEHOLDERS = ("NUMBER", "HASH", "NAME", "ADDRESS", "ORIGIN", "L1_URL")
-PROGRAMS = ("conductorctl", "curl", "mv", "sed", "sleep")
+PLACEHOLDERS = ("NUMBER", "HASH", "NAME", "ADDRESS", "ORIGIN", "L1_URL", "DATADIR", "GENESIS")
+PROGRAMS = ("conductorctl", "curl", "mv", "op-reth", "sed", "sleep")
 SERVICE_COMMANDS = [["systemctl", verb, "op-conductor"] for verb in ("start", "stop")]
 
 

@@ -51,11 +51,17 @@ def url(what, n=0, login="", scheme="http"):
     return f"{scheme}://{login}127.0.0.1:{port(what, n)}"
 
 
+# op-supernode serves each chain below its ID, and op-node ignores the path.
+def rpc_path(what, n):
+    return f"/{L2_ID}" if (what, n) == ("node", SOURCE) else "/"
+
+
 def call(what, n, method, *params, timeout=2, auth=None):
     """One JSON-RPC call. Raises one of NO_ANSWER."""
     connection = http.client.HTTPConnection("127.0.0.1", port(what, n), timeout=timeout)
     try:
-        connection.request("POST", "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}),
+        connection.request("POST", rpc_path(what, n),
+                           json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}),
                            {"Content-Type": "application/json", **({"Authorization": auth} if auth else {})})
         answer = json.loads(connection.getresponse().read())
     finally:

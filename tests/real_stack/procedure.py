@@ -25,7 +25,8 @@ def execute(stack, n, words):
         done = subprocess.CompletedProcess(words, 0, "", "")
     else:
         # These variables keep conductorctl away from a conductor that is installed on the host.
-        env = {"PATH": f"{stack.commands.bin_dir}:{os.defpath}", "OP_CONDUCTOR_CONFIG": f"config-{n}",
+        env = {"PATH": f"{stack.commands.bin_dir}:{stack.commands.programs}:{os.defpath}",
+               "OP_CONDUCTOR_CONFIG": f"config-{n}", "HOME": str(stack.dir),
                "CONDUCTORCTL_RPC": str(stack.dir / f"admin-{n}.sock")}
         done = subprocess.run([*words, *(["--yes"] if words[0] == "conductorctl" else [])], env=env,
                               cwd=stack.dir, stdin=subprocess.DEVNULL, capture_output=True, text=True,

@@ -12,7 +12,9 @@ from recovery import wait_safe
 
 REFUSED_BLOCK = "invalid-block"
 LATE_FORK = {"forks": "jovian=999999"}
+BASE_ON_RETH = {"node": "base-consensus", "client": "reth", "genesis_age": 40}
 REORG_DEPTH = 6
+STOP_MAX_S = 15  # Until then, the conductors may acknowledge orphaned blocks.
 FORK_IN_S = 60  # Two machines must restart before the fork.
 
 
@@ -53,6 +55,33 @@ def unproven_reorg(stack, outcome, procedure):
     stack.processes.stop("con", witness)
     stack.commands.witnesses.remove(witness)
     stack.start_machines([witness])
+    need("the nodes to be in step", stack.in_step, outcome.patience_s)
+    outcome.require(reorgs.judge_blocks(stack, outcome), "the reorg removed no L1 origin")
+    return int(target[1])
+
+
+def orphaned_blocks(stack, outcome, procedure):
+    """L1 reorgs, and base-consensus stays on the orphaned blocks"""
+    leader, _ = begin(stack, outcome)
+    wait_safe(stack, outcome, SEQUENCERS, "before")
+    need("an L1 origin that the reorg will remove", lambda: (s := sync_status(leader)) and
+         s["unsafe_l2"]["l1origin"]["number"] > len(stack.beacon.chain) - REORG_DEPTH)
+    stack.beacon.reorg(REORG_DEPTH)
+    reorg_at = time.time()
+    time.sleep(3 * STOP_MAX_S)
+    outcome.figures["stopped"] = stack.watch.blocks()[-1].seen - reorg_at
+    outcome.require(outcome.figures["stopped"] <= STOP_MAX_S, "the cluster kept acknowledging orphaned blocks")
+    text = " ".join(procedure.step("doctor", [leader])[leader].split())
+    if not (target := re.search(r"rewind its execution client to block (\d+)", text)):
+        raise ValueError(f"doctor does not name the last valid block: {text}")
+    procedure.step("node stop", SEQUENCERS)
+    for n in SEQUENCERS:
+        stack.processes.stop("el", n)
+    procedure.step("unwind", [])
+    for n in SEQUENCERS:
+        procedure.repeat([n], NUMBER=target[1], DATADIR=f"data/el-{n}", GENESIS="l2-genesis.json")
+    stack.start_clients(SEQUENCERS)
+    procedure.step("node start", SEQUENCERS)
     need("the nodes to be in step", stack.in_step, outcome.patience_s)
     outcome.require(reorgs.judge_blocks(stack, outcome), "the reorg removed no L1 origin")
     return int(target[1])

@@ -20,6 +20,7 @@ RUNBOOKS = {
     "runbook_restore": Runbook(quorum.restore, "backups", page="everyday.md"),
     "runbook_lost_log_tail": Runbook(quorum.lost_log_tail, "lost-log-tail"),
     "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "unconfirmed-l1-reorg", {"l1_rpc": "none"}),
+    "runbook_orphaned": Runbook(reorgs.orphaned_blocks, "client-on-orphaned-blocks", reorgs.BASE_ON_RETH),
     "runbook_refused_block": Runbook(reorgs.refused_block, reorgs.REFUSED_BLOCK, reorgs.LATE_FORK),
     "runbook_discarded": Runbook(reorgs.read_discarded, "read-discarded-blocks", reorgs.LATE_FORK),
     "runbook_permanent_loss": Runbook(deep_loss.permanent_loss, "unrecoverable-blocks"),

@@ -3,7 +3,7 @@ import re
 
 import keys
 import manual
-from network import SEQUENCERS, port
+from network import SEQUENCERS, SOURCE, port
 
 GOSSIP_OFF = {"geth": "--rollup.txpool.disable-gossip", "reth": "--rollup.disable-tx-pool-gossip"}
 NODE_KEY = {"geth": "--nodekeyhex", "reth": "--p2p-secret-key-hex"}
@@ -24,7 +24,12 @@ def with_peers(text, n):
 
 
 def client_flags(settings, n):
-    flags = with_peers(blocks(f"op-{settings.client}")[0], n).split()
+    text = blocks(f"op-{settings.client}")[0]
+    if n == SOURCE:  # It lists the sequencers.
+        text = text.replace("ENODE_A,ENODE_B,ENODE_SOURCE", ",".join(map(enode, SEQUENCERS)))
+    else:
+        text = with_peers(text, n).replace(",ENODE_SOURCE", f",{enode(SOURCE)}" if settings.follow else "")
+    flags = text.split()
     flags.append(f"{NODE_KEY[settings.client]}={keys.FIRST_PEER + n:064x}")
     return flags + ([GOSSIP_OFF[settings.client]] if settings.tx_gossip == "off" else [])
 
