@@ -69,7 +69,7 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));
     monitor_note_posted(d->monitor, &r->first_posted);
-    monitor_note_result(d->monitor, r);
+    monitor_note_result(d->monitor, r, clock_mono_ns());
     if (r->rc == NODE_BAD_HASH)
         monitor_note_invalid(d->monitor, &r->head);
     /* Update the shared memory page before sending the result, because the supervisor may read the page as soon as the
@@ -140,6 +140,8 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
 {
     if (cmd->verb == NODE_CMD_CHECK) {
         monitor_request_check(d->monitor);
+    } else if (cmd->verb == NODE_CMD_CHECK_WEDGED) {
+        commands_suspect_wedge(d->commands);
     } else if (cmd->verb == NODE_CMD_CANCEL) {
         /* The supervisor cancels replays when the cluster has discarded blocks. If healthd has been reporting a block
          * whose payload did not match its hash, that report ends too, because a valid payload may now be committed

@@ -110,6 +110,9 @@ void client_watch_note_result(const struct msg_node_result *result, struct clien
         return;
     if (faults[result->rc] == CLIENT_FAULT_NONE && !has_replayed)
         return;
+    /* Replayed blocks queue behind the reset, and a restart would only begin it again. */
+    if (result->rc == NODE_STUCK && r->is_in_first_reset != 0)
+        return;
     r->fault = faults[result->rc];
     r->block = result->large;
     r->block_bytes = result->large_bytes;

@@ -27,6 +27,7 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
     struct msg_health *h = &m->page.last;
     if (h->sequencer_active == NODE_NO)
         empty_blocks_reset(&m->empty);
+    h->client.may_restart_reset = client_has(h->client.kind, QUIRK_RESTARTS_RESET) && !m->first_reset.is_over;
     h->empty_blocks = empty_blocks_count(&m->empty);
     h->is_full_check = full;
     h->sequence++;
@@ -99,6 +100,7 @@ void monitor_note_settings(struct monitor *m)
 
 void monitor_request_check(struct monitor *m)
 {
+    first_reset_allow_call(&m->first_reset);
     m->full_wanted = true;
 }
 
@@ -121,6 +123,28 @@ static uint64_t full_timeout_ms(const struct monitor *m)
     return min_u64(m->config->interval_ms, FULL_TIMEOUT_MAX_MS);
 }
 
+static bool may_ask_sequencer(const struct monitor *m, enum round_kind kind, uint64_t now_ns)
+{
+    const struct msg_health *h = &m->page.last;
+    if (kind == ROUND_PROBE)
+        return false;
+    /* A client that looks as if it were in its first reset gets no admin call from the round that identifies it. */
+    const bool may_be_harmed = h->client.kind == CLIENT_AUTO
+                                   ? hash_is_known(h->unsafe_head.hash) && !hash_is_known(h->safe_head.hash)
+                                   : client_has(h->client.kind, QUIRK_RESTARTS_RESET);
+    if (!may_be_harmed)
+        return true;
+    /* Only a status shows whether the client has just started, and its admin API is up a second before it has one. */
+    if (h->node_reachable == 0)
+        return false;
+    if (first_reset_permits_call(&m->first_reset, now_ns))
+        return true;
+    /* The node cannot act without these answers, so they are worth one more reset. */
+    const bool lacks_full_answers = h->conductor_enabled == NODE_DONT_KNOW || h->client.is_in_first_reset != 0;
+    const bool is_needed = h->sequencer_active == NODE_DONT_KNOW || (kind == ROUND_FULL && lacks_full_answers);
+    return is_needed && now_ns >= first_reset_end_ns(&m->first_reset);
+}
+
 static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns)
 {
     uint64_t timeout_ms = client_watch_timeout_ms(&m->client, &m->page.last.client,
@@ -141,6 +165,8 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
         LOG_ERROR("health check could not be started: out of memory");
         return;
     }
+    if (may_ask_sequencer(m, kind, now_ns))
+        round_ask_sequencer(m->round, timeout_ms);
     if (kind == ROUND_FULL && now_ns >= m->next_identity_ns)
         round_ask_identity(m->round, timeout_ms);
     if (kind != ROUND_FULL && m->client.blank_ns != 0)
@@ -170,6 +196,8 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
     }
     if (m->round != NULL || m->node_down)
         return UINT64_MAX;
+    if (m->page.last.client.is_in_first_reset != 0)
+        m->next_full_ns = min_u64(m->next_full_ns, first_reset_end_ns(&m->first_reset));
     if (m->full_wanted || now_ns >= m->next_full_ns)
         start_round(m, ROUND_FULL, now_ns);
     else if (reachable && (m->light_wanted || now_ns >= m->next_light_ns))
@@ -202,6 +230,8 @@ void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64
     monitor_invalidate_identity(m);
     m->client.blank_ns = m->client.el_lacks_ns = 0;
     m->rechecks = 0;
+    m->first_reset = (struct first_reset){0};
+    h->client.is_in_first_reset = 0;
     /* Reset the time for which op-node has been silent, because it refers to the previous op-node process. */
     client_watch_note_answer(&m->client, now_ns, &h->client);
     h->client.fault = CLIENT_FAULT_NONE;
@@ -260,8 +290,10 @@ void monitor_note_invalid(struct monitor *m, const struct block_id *block)
     m->page.last.facts.invalid = *block;
 }
 
-void monitor_note_result(struct monitor *m, const struct msg_node_result *result)
+void monitor_note_result(struct monitor *m, const struct msg_node_result *result, uint64_t now_ns)
 {
+    if (result->verb != NODE_CMD_FOLLOW && result->verb != NODE_CMD_ACCEPT_RUNNING)
+        monitor_note_admin_calls(m, 1, now_ns);
     client_watch_note_result(result, &m->page.last.client);
     /* Only a full check shows which blocks the execution client lacks. Request one if a replay has supplied some of the
      * blocks that were known to be missing, or has newly found that blocks are missing. */

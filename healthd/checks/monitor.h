@@ -12,6 +12,8 @@
  *             beside the other rounds, so that it detects a hang within 1.5 s even while a full round waits for its
  *             longer timeout. A client with a slow optimism_syncStatus gets a ping round instead.
  *
+ * Full and light rounds omit their admin calls while those would keep the client from starting (first_reset.h).
+ *
  * Commands run concurrently with the rounds, and a round's responses can be older than a command's result. For example,
  * a round reads "not sequencing", a command starts the sequencer, and only then does the round's last call return. The
  * monitor therefore discards a round's sequencer state if a command has finished since the round began, and a round's
@@ -76,7 +78,7 @@ void monitor_request_check(struct monitor *m);
 void monitor_note_command(struct monitor *m, enum node_tristate active, bool may_have_changed, uint64_t now_ns);
 /* Sets or clears op-node's fault (enum client_fault) according to the result of one of the supervisor's commands. The
  * next monitor_note_command publishes the change. */
-void monitor_note_result(struct monitor *m, const struct msg_node_result *result);
+void monitor_note_result(struct monitor *m, const struct msg_node_result *result, uint64_t now_ns);
 void monitor_set_wedged(struct monitor *m, bool is_wedged);
 /* Stores a status that was read from op-node during one of the supervisor's commands, outside any round. The next
  * health report includes it. */

@@ -4,6 +4,7 @@
 
 #include "healthd/checks/client_watch.h"
 #include "healthd/checks/empty_blocks.h"
+#include "healthd/checks/first_reset.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/checks/node_facts.h"
 
@@ -16,6 +17,7 @@ struct monitor {
     struct page_health page;
     struct node_facts facts;
     struct client_watch client;
+    struct first_reset first_reset;
     struct empty_blocks empty;
     /* The txpool_status call. It is not part of a round, so that no health result waits for it. */
     struct rpc_call *pool_call;
@@ -55,6 +57,8 @@ void monitor_invalidate_identity(struct monitor *m);
 
 /* ---- monitor_results.c ---- */
 
+/* Notes `count` admin calls that may have reached op-node. */
+void monitor_note_admin_calls(struct monitor *m, unsigned count, uint64_t now_ns);
 /* Copies op-node's status into the health report, without publishing the report. */
 void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns);
 /* Handles the end of a full, light or probe round. */

@@ -12,6 +12,28 @@
 /* The execution client counts as gone after this many failed checks in a row. */
 #define EL_SILENT_CHECKS 2
 
+static struct first_reset_time time_at(uint64_t now_ns)
+{
+    return (struct first_reset_time){.now_ns = now_ns, .wall_s = clock_wall_ms() / 1000};
+}
+
+void monitor_note_admin_calls(struct monitor *m, unsigned count, uint64_t now_ns)
+{
+    first_reset_note_calls(&m->first_reset, count, m->page.last.unsafe_head.number, time_at(now_ns));
+}
+
+static void watch_first_reset(struct monitor *m, const struct node_status *s, uint64_t now_ns)
+{
+    struct msg_health *h = &m->page.last;
+    first_reset_note_status(&m->first_reset, s, h->sequencer_active == NODE_YES, h->block_time_ms, time_at(now_ns));
+    const bool is_under_way = now_ns < first_reset_end_ns(&m->first_reset);
+    if (!client_has(h->client.kind, QUIRK_RESTARTS_RESET) || !is_under_way || h->client.is_in_first_reset != 0)
+        return;
+    /* An unmanaged client may have restarted between two checks, so the earlier answers are void. */
+    h->client.is_in_first_reset = 1;
+    h->sequencer_active = h->conductor_enabled = NODE_DONT_KNOW;
+}
+
 void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
@@ -19,6 +41,7 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
     const struct node_status *s = &filled;
     client_watch_note_answer(&m->client, now_ns, &h->client);
     client_watch_note_status(&m->client, given, now_ns, &h->client);
+    watch_first_reset(m, given, now_ns);
     client_watch_fill_status(&h->client, &m->el_latest, m->el_timestamp, &filled);
     /* A client with this quirk rewinds whenever it receives an old block. Set may_have_lost_blocks, so that its rewinds
      * do not count as evidence of an L1 reorg. */
@@ -41,13 +64,17 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
     h->safe_timestamp = s->safe_timestamp;
 }
 
-static void apply_sequencer_state(struct monitor *m, enum node_tristate active)
+static void apply_sequencer_state(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
+    if (f->admin_calls == 0 && f->node_answered) /* The round was not allowed to ask, so the last answer stands. */
+        return;
+    if (f->admin_calls > 0 && f->node_gone < f->node_calls)
+        monitor_note_admin_calls(m, f->admin_calls, now_ns);
     /* The supervisor's commands to op-node run concurrently with the rounds. If one has finished during this round, it
-     * may have started or stopped the sequencer after `active` was read. In that case, discard `active` and read it
+     * may have started or stopped the sequencer after the round asked. In that case, discard the answer and ask
      * again. */
     if (m->round_generation == m->active_generation)
-        m->page.last.sequencer_active = active;
+        m->page.last.sequencer_active = f->active;
     else
         m->light_wanted = true;
 }
@@ -100,13 +127,21 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, u
 
 static void apply_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    if (f->identity_answers < ROUND_IDENTITY_CALLS || !f->check.sync.ok)
+    if (f->identity_answers < ROUND_IDENTITY_CALLS)
         return;
     /* If a call that identifies the consensus client has failed, the detected kind may be wrong. Use it only if no kind
      * is known yet. */
     const bool may_replace_kind = !f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO;
     if (m->config->node_kind == CLIENT_AUTO && may_replace_kind)
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
+    /* The kind is needed even without a status, because base-consensus has none while L1 is unreachable, and every
+     * admin call would meanwhile queue another reset. */
+    if (!f->check.sync.ok)
+        return;
+    if (f->is_supernode && m->page.last.client.is_supernode == 0)
+        LOG_WARN("--node.rpc names a chain of op-supernode, which is not supported as a sequencer. Run op-node with "
+                 "--l2.follow.source instead");
+    m->page.last.client.is_supernode = f->is_supernode;
     m->page.last.is_identified = 1;
     /* An op-node of another chain must not get commands only because optimism_rollupConfig fails once. */
     const bool is_same_node = f->node_id != 0 && f->node_id == m->page.last.facts.node_id;
@@ -132,7 +167,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     facts.wall_distrusted = m->clock_distrusted;
     facts.el_gone = el_is_gone(m, f, now_ns);
     facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
-    facts.hang_ms = f->node_timeouts == ROUND_NODE_CALLS ? h->client.silent_ms : 0;
+    facts.hang_ms = f->node_timeouts == f->node_calls ? h->client.silent_ms : 0;
     facts.is_wedged = h->client.fault == CLIENT_FAULT_WEDGED;
     /* op-node's status had no head, so use the health report's timestamps, which client_watch_fill_status may have
      * taken from the execution client. */
@@ -158,10 +193,15 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     h->node_reachable = f->check.sync.ok;
     /* op-node counts as gone if every call of the round found its connection refused or broken, unless op-node has
      * meanwhile answered a status call for one of the supervisor's commands. */
-    h->node_gone = f->node_gone == ROUND_NODE_CALLS && !m->has_answered;
+    h->node_gone = f->node_gone == f->node_calls && !m->has_answered;
+    if (h->node_gone)
+        m->first_reset = (struct first_reset){0};
     if (m->has_answered && !f->check.sync.ok)
         m->full_wanted = true;
-    h->conductor_enabled = f->enabled;
+    if (f->admin_calls > 0 || !f->node_answered)
+        h->conductor_enabled = f->enabled;
+    if (f->admin_calls > 0 && now_ns >= first_reset_end_ns(&m->first_reset))
+        h->client.is_in_first_reset = 0;
     h->el_syncing = f->el_syncing;
     h->el_times_out = f->el_timeouts > 0;
     if (f->el_head.number != 0)
@@ -196,7 +236,7 @@ static void track_responsiveness(struct monitor *m, enum round_kind kind, const 
     const uint64_t longest_ms = max_u64(m->round_timeout_ms, asks_boost ? m->config->boost_timeout_ms : 0);
     const struct unanswered_check check = {.begun_ns = m->round_begun_ns,
                                            .timeout_ms = longest_ms,
-                                           .is_evidence = f->node_gone + f->node_timeouts == ROUND_NODE_CALLS};
+                                           .is_evidence = f->node_gone + f->node_timeouts == f->node_calls};
     if (f->node_answered)
         client_watch_note_answer(&m->client, now_ns, &m->page.last.client);
     else if (kind == ROUND_FULL)
@@ -238,7 +278,8 @@ static void sample_block(struct monitor *m, const struct round_facts *f, uint64_
     const struct block_sample block = {.number = f->el_head.number,
                                        .transactions = f->el_transactions,
                                        .starts_epoch = f->el_head.number == f->status.epoch_start};
-    if (f->active == NODE_YES && empty_blocks_note_block(&m->empty, &block, now_ns) && m->pool_call == NULL)
+    if (m->page.last.sequencer_active == NODE_YES && empty_blocks_note_block(&m->empty, &block, now_ns) &&
+        m->pool_call == NULL)
         m->pool_call =
             rpc_start(m->outbound, m->config->execution_rpc, "txpool_status", "[]", EMPTY_BLOCKS_POLL_MS, on_pool, m);
 }
@@ -255,7 +296,8 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
     /* Record how long optimism_syncStatus took, because that duration extends the next timeout. Record a failed call
      * only if op-node is known to be slow and has answered another call. Otherwise op-node may be hanging. */
-    const bool is_slow_but_alive = client_has(h->client.kind, QUIRK_SLOW_STATUS) && f->active != NODE_DONT_KNOW;
+    const bool is_alive = f->admin_calls > 0 ? f->active != NODE_DONT_KNOW : f->node_answered;
+    const bool is_slow_but_alive = client_has(h->client.kind, QUIRK_SLOW_STATUS) && is_alive;
     if (f->check.sync.ok || is_slow_but_alive)
         m->client.status_ms = f->status_ms;
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
@@ -277,10 +319,12 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
         monitor_invalidate_identity(m);
     }
     if (kind != ROUND_PROBE)
-        apply_sequencer_state(m, f->active);
+        apply_sequencer_state(m, f, now_ns);
     if (kind == ROUND_FULL) {
         apply_full_round(m, f, now_ns);
         plan_recheck(m, now_ns);
+        if (f->admin_calls == 0 && f->check.sync.ok && !was_reachable) /* The next round may be allowed to ask. */
+            m->full_wanted = true;
         sample_block(m, f, now_ns);
         monitor_emit(m, true, now_ns);
         return;

@@ -161,6 +161,10 @@ static void read_node_contact(struct round_facts *f, enum round_call which, cons
     const bool is_identity = which == CALL_CHAIN || which == CALL_SELF || which == CALL_VERSION;
     if ((is_regular || is_identity) && a->http_status != 0)
         f->node_answered = true;
+    if (is_regular)
+        f->node_calls++;
+    if (which == CALL_ACTIVE || which == CALL_ENABLED)
+        f->admin_calls++;
     if (is_regular && a->is_gone)
         f->node_gone++;
     if (is_regular && a->rc == NODE_TIMEOUT)
@@ -214,6 +218,9 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
     case CALL_SELF:
     case CALL_VERSION:
         read_identity(f, slot->which, a);
+        break;
+    case CALL_SUPERNODE:
+        f->is_supernode = a->rc == NODE_OK;
         break;
     case CALL_ANCESTOR:
         (void)rpc_read_block(a, &f->ancestor);
@@ -297,7 +304,6 @@ static void start_full(struct round *r, uint64_t timeout_ms)
     /* Calls to the execution client get a short timeout, so that a hang there does not delay the health check of
      * op-node. */
     uint64_t el_timeout_ms = timeout_ms < EL_TIMEOUT_MS ? timeout_ms : EL_TIMEOUT_MS;
-    start_call(r, CALL_ENABLED, c->node_rpc, "admin_conductorEnabled", "[]", timeout_ms);
     start_call(r, CALL_PEERS, c->node_rpc, "opp2p_peerStats", "[]", timeout_ms);
     start_call(r, CALL_EL_SYNCING, c->execution_rpc, "eth_syncing", "[]", el_timeout_ms);
     start_call(r, CALL_EL_HEAD, c->execution_rpc, "eth_getBlockByNumber", "[\"latest\",false]", el_timeout_ms);
@@ -335,8 +341,6 @@ struct round *round_start(struct outbound *h, const struct config_healthd *confi
         start_call(r, CALL_SYNC, config->node_rpc, "optimism_syncStatus", "[]", timeout_ms);
     if (kind == ROUND_LIVENESS || kind == ROUND_PING)
         start_call(r, CALL_EL_NUMBER, config->execution_rpc, "eth_blockNumber", "[]", timeout_ms);
-    if (kind == ROUND_LIGHT || kind == ROUND_FULL)
-        start_call(r, CALL_ACTIVE, config->node_rpc, "admin_sequencerActive", "[]", timeout_ms);
     if (kind == ROUND_FULL)
         start_full(r, timeout_ms);
     if (r->open == 0) {
@@ -346,8 +350,25 @@ struct round *round_start(struct outbound *h, const struct config_healthd *confi
     return r;
 }
 
+void round_ask_sequencer(struct round *r, uint64_t timeout_ms)
+{
+    start_call(r, CALL_ACTIVE, r->config->node_rpc, "admin_sequencerActive", "[]", timeout_ms);
+    if (r->kind == ROUND_FULL)
+        start_call(r, CALL_ENABLED, r->config->node_rpc, "admin_conductorEnabled", "[]", timeout_ms);
+}
+
+/* A chain of op-supernode answers exactly like op-node. Only the parent of its URL has methods of its own. */
+static void ask_supernode(struct round *r, uint64_t timeout_ms)
+{
+    char url[CONFIG_URL_SIZE];
+    snprintf(url, sizeof url, "%.*s", (int)client_supernode_url_length(r->config->node_rpc), r->config->node_rpc);
+    if (url[0] != '\0')
+        start_call(r, CALL_SUPERNODE, url, CLIENT_SUPERNODE_METHOD, "[]", timeout_ms);
+}
+
 void round_ask_identity(struct round *r, uint64_t timeout_ms)
 {
+    ask_supernode(r, timeout_ms);
     start_call(r, CALL_CHAIN, r->config->node_rpc, "optimism_rollupConfig", "[]", timeout_ms);
     start_call(r, CALL_SELF, r->config->node_rpc, "opp2p_self", "[]", timeout_ms);
     start_call(r, CALL_VERSION, r->config->node_rpc, "optimism_version", "[]", timeout_ms);

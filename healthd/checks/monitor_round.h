@@ -11,14 +11,13 @@
 
 enum round_kind {
     ROUND_PROBE,    /* Reads only op-node's status, to learn whether op-node responds. */
-    ROUND_LIGHT,    /* Reads op-node's status and whether it sequences. */
+    ROUND_LIGHT,    /* Reads op-node's status. The caller normally adds round_ask_sequencer. */
     ROUND_LIVENESS, /* Reads op-node's status and the execution client's block number. */
     ROUND_PING,     /* Like ROUND_LIVENESS, but calls optimism_version instead of a slow optimism_syncStatus. */
     ROUND_FULL      /* Reads everything that the health rules need. */
 };
 
-/* The number of calls that every full round makes to op-node, and to the execution client. */
-#define ROUND_NODE_CALLS 4
+/* The number of calls that every full round makes to the execution client. */
 #define ROUND_EL_CALLS 2
 /* The number of calls that identify op-node (chain, peer ID and version). round_ask_identity adds them to a round. */
 #define ROUND_IDENTITY_CALLS 3
@@ -36,6 +35,7 @@ enum round_call {
     CALL_CHAIN,
     CALL_SELF,
     CALL_VERSION,
+    CALL_SUPERNODE,
     CALL_ANCESTOR,
     CALL_COUNT
 };
@@ -45,8 +45,10 @@ struct round_facts {
     struct check_facts check;  /* The caller adds the facts that depend on the clock or on earlier rounds. */
     struct node_status status; /* Valid only if check.sync.ok is set. */
     enum node_tristate active, enabled, el_syncing;
-    unsigned node_gone;     /* The number of calls to op-node whose connection was refused or broke. */
-    unsigned node_timeouts; /* The number of calls to op-node that timed out. */
+    unsigned node_calls;    /* The number of calls to op-node, except those that identify it. */
+    unsigned node_gone;     /* How many of them found their connection refused or broken. */
+    unsigned node_timeouts; /* How many of them timed out. */
+    unsigned admin_calls;   /* How many of them round_ask_sequencer has added. */
     bool node_answered;     /* op-node responded to at least one call, even if with an error. */
     bool el_answered;       /* The execution client responded to at least one call, even if with an error. */
     /* The number of calls to the execution client without a response. check.el_text has the error. */
@@ -60,6 +62,7 @@ struct round_facts {
     /* The following fields are set only after round_ask_identity or round_ask_ancestor. */
     unsigned identity_answers; /* How many identity calls got a result or a JSON-RPC error. */
     bool is_kind_uncertain; /* An identity call failed with a generic error, so a retry may reveal the client's kind. */
+    bool is_supernode;
     char user_agent[32], version[32];
     struct chain_id chain;
     uint64_t block_time_ms;
@@ -78,6 +81,9 @@ typedef void (*round_done_fn)(void *ctx, enum round_kind kind, const struct roun
 struct round *round_start(struct outbound *h, const struct config_healthd *config, enum round_kind kind,
                           uint64_t timeout_ms, round_done_fn done, void *ctx);
 
+/* Adds a call that asks whether op-node sequences to a round that has just been started. A full round also asks whether
+ * op-node uses its conductor. */
+void round_ask_sequencer(struct round *r, uint64_t timeout_ms);
 /* Adds a call for the execution client's head to a round that has just been started. */
 void round_ask_el_head(struct round *r);
 /* Adds calls for op-node's chain, peer ID and version to a round that has just been started. */

@@ -65,6 +65,12 @@ void commands_note_inactive(struct commands *c)
                                    SECOND_STOP_TIMEOUT_MS, on_second_stop, c);
 }
 
+void commands_suspect_wedge(struct commands *c)
+{
+    if (c->stop_state == STOP_ANSWERED)
+        c->stop_state = STOP_UNANSWERED;
+}
+
 bool commands_is_wedged(const struct commands *c)
 {
     return c->stop_state == STOP_WEDGED;

@@ -74,6 +74,9 @@ void commands_node_down(struct commands *c, uint64_t now_ns);
 /* Call this when op-node has reported that it is not sequencing. If an earlier admin_stopSequencer went unanswered,
  * this function sends a second one, to find out whether op-node is stuck on a block (see commands_is_wedged). */
 void commands_note_inactive(struct commands *c);
+/* Call this if op-node's commits show that it is stuck on a block. That counts like an unanswered stop, which an
+ * earlier healthd process may have sent. */
+void commands_suspect_wedge(struct commands *c);
 /* Returns true if op-node has left two calls of admin_stopSequencer unanswered, which means that it is stuck on a
  * block. */
 bool commands_is_wedged(const struct commands *c);

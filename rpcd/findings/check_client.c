@@ -13,7 +13,12 @@
 static void check_kind(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct client *client = client_of(s->client.kind);
-    if (s->client.kind == CLIENT_UNKNOWN)
+    if (s->client.is_supernode)
+        doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_LIMITED,
+                   "let op-node sequence, and point its --l2.follow.source at the supernode: see docs/clients.md",
+                   "the client is op-supernode, which is not supported as a sequencer. If it invalidates a block, the "
+                   "conductor restores that block again and again, and the chain stalls");
+    else if (s->client.kind == CLIENT_UNKNOWN)
         doctor_advise(r, FINDING_CLIENT_LIMITED, "if it is listed in docs/clients.md, name it with --node.kind",
                       "the kind of client is not known, so the conductor cannot work around its quirks");
     else if (*client->caveat == '\0')
@@ -156,10 +161,17 @@ static void check_orphaned_blocks(struct doctor_report *r, const struct conducto
                    "%s does not detect L1 reorgs, and this conductor cannot ask L1 either", name);
     if (!s->last_good.is_known)
         return;
-    snprintf(fix, sizeof fix,
-             "the leader rewinds its client automatically. If this persists, stop the clients, back up their execution "
-             "clients' data, and rewind those to block %" PRIu64 ": see docs/clients.md",
-             s->last_good.number);
+    if (!client_needs_manual_rewind(s->client.kind))
+        snprintf(fix, sizeof fix,
+                 "the leader rewinds its client automatically. If this persists, stop the clients, back up their "
+                 "execution clients' data, and rewind those to block %" PRIu64 ": see docs/clients.md",
+                 s->last_good.number);
+    else
+        snprintf(fix, sizeof fix,
+                 "on every node, stop %s, rewind its execution client to block %" PRIu64 " (0x%" PRIx64
+                 "), and start it again. A restart alone does not help. See 'Client on orphaned blocks' in "
+                 "emergencies.md",
+                 name, s->last_good.number, s->last_good.number);
     doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_ON_ORPHANED_BLOCKS, fix,
                "an L1 reorg has orphaned the blocks above %" PRIu64 ". %s is still on them, so it must not sequence",
                s->last_good.number, name);
@@ -173,7 +185,13 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
     check_engine(r, s);
     check_forks(r, s);
     check_fault(r, s);
-    if (client_has(s->client.kind, QUIRK_RESET_HARMS))
+    if (s->client.is_in_first_reset)
+        doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_STARTING,
+                   "wait, and make no admin call to it, because each one begins another reset. If this persists, check "
+                   "that its execution client has finished syncing, and read its log",
+                   "%s has just started, and cannot sequence until it has read all blocks above its safe head",
+                   client_of(s->client.kind)->name);
+    if (client_has(s->client.kind, QUIRK_KEEPS_ORPHANED))
         check_orphaned_blocks(r, s);
     if (s->client.fault == CLIENT_FAULT_NONE)
         check_block_size(r, s);

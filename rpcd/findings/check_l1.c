@@ -12,7 +12,15 @@ static void check_safe_head(struct doctor_report *r, const struct conductor_stat
 {
     if (!s->safe_head.is_known || expected_outdated_heads(s->self))
         return;
-    if (s->safe_lag_s > s->safe_interval_s)
+    if (s->below_safe_mark_s != 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_BELOW_SAFE_MARK,
+                   "with --l2.follow.source, check that source, and peer the execution client with the source's: "
+                   "otherwise the cluster may be building on a replaced block. Without that flag, check op-node's L1 "
+                   "and beacon endpoints, then op-batcher",
+                   "op-node's safe head has not risen for %" PRIu64 " s and is block %" PRIu64
+                   ", although a quorum has reported block %" PRIu64 " as safe",
+                   s->below_safe_mark_s, s->safe_head.number, s->safe_mark);
+    else if (s->safe_lag_s > s->safe_interval_s)
         doctor_add(
             r, DOCTOR_WARNING, FINDING_SAFE_HEAD_LAG,
             "check that op-batcher is running and funded, then op-node's L1 endpoint. If both work, an L1 reorg may "
@@ -64,7 +72,13 @@ static void report_fork(struct doctor_report *r, const struct conductor_status *
     static const char fix[] = "if this persists, look for discarded blocks in conductorctl timeline, and for invalid "
                               "blocks or an L1 reorg in that op-node's log. Fix the cause, then restart that op-node";
     const struct status_range *discarded = find_discarded(s, m->unsafe_head.number);
-    if (m->is_leader)
+    if (discarded != NULL && client_needs_manual_rewind(s->client.kind))
+        doctor_add(r, DOCTOR_ERROR, m->is_leader ? FINDING_LEADER_FORKED : FINDING_ON_DISCARDED_BLOCKS,
+                   "on that node, rewind the execution client to the block before them. A restart alone does not help. "
+                   "See 'Client on orphaned blocks' in emergencies.md",
+                   "%s on %s still has blocks %" PRIu64 " to %" PRIu64 ", which the cluster has discarded",
+                   client_of(s->client.kind)->name, m->id, discarded->first, m->unsafe_head.number);
+    else if (m->is_leader)
         doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_FORKED, fix,
                    "%s leads, but its op-node is on another branch than the consensus head", m->id);
     else if (m->readiness == READY_OTHER_BRANCH && discarded != NULL)

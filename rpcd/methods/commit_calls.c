@@ -59,7 +59,8 @@ struct commits {
     uint64_t memfd_bytes;
     struct block_id refused; /* The block of the most recently refused commit. */
     uint64_t refused_ns;
-    unsigned repeats; /* The number of consecutive immediate retries of the refused block. */
+    uint64_t notified_ns; /* When MSG_COMMIT_REPEATED was last sent. */
+    unsigned repeats;     /* The number of consecutive immediate retries of the refused block. */
 };
 
 struct commits *commits_new(struct rpcd *app)
@@ -111,6 +112,19 @@ static void release(struct commit *c)
     free(c);
 }
 
+/* Tells the supervisor about a block that is refused again, because no admin call shows that a stopped sequencer is
+ * still retrying its commit. */
+static void note_refusal(struct commits *cs, const struct block_id *block)
+{
+    const uint64_t now_ns = clock_mono_ns();
+    if (block_id_equal(block, &cs->refused) && now_ns >= cs->notified_ns + REPEAT_DELAY_NS) {
+        channels_notify_supervisor(cs->app->channels, MSG_COMMIT_REPEATED, &(struct msg_empty){0});
+        cs->notified_ns = now_ns;
+    }
+    cs->refused = *block;
+    cs->refused_ns = now_ns;
+}
+
 static void answer(struct commit *c, int rc, const char *text)
 {
     struct rpc_call *call = c->call;
@@ -128,8 +142,7 @@ static void answer(struct commit *c, int rc, const char *text)
             commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
         else
             failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
-        c->all->refused = c->record.block;
-        c->all->refused_ns = clock_mono_ns();
+        note_refusal(c->all, &c->record.block);
     }
     if (call != NULL && rc == 0)
         rpc_reply_null(call);

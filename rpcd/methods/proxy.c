@@ -187,6 +187,19 @@ void ask_node(struct rpc_call *call)
     forward(call, call->app->config.node_rpc);
 }
 
+/* op-batcher polls this method, which would keep a base-consensus that has just started from ever sequencing
+ * (healthd/checks/first_reset.h). Until that danger is over, the answer is the last state that healthd knows. */
+void ask_sequencer_active(struct rpc_call *call)
+{
+    struct page_health health;
+    const bool must_spare_client =
+        status_read_health(&call->app->status, &health) && health.last.client.may_restart_reset != 0;
+    if (must_spare_client && !must_refuse_as_non_leader(call))
+        rpc_reply_bool(call, health.last.sequencer_active == NODE_YES);
+    else
+        ask_node(call);
+}
+
 void ask_execution(struct rpc_call *call)
 {
     forward(call, call->app->config.execution_rpc);

@@ -102,6 +102,10 @@ static void put_supervisor(struct text *out, const struct page_supervisor *p)
     put_pair(out, "op_conductor_requested_transfers_total",
              "Leadership transfers requested by an operator, or caused by a stop.", p->requested_transfers_ok_total,
              p->requested_transfers_failed_total);
+    metrics_put_gauge(
+        out, "op_conductor_node_below_safe_mark_seconds",
+        "How long op-node's safe head has stayed below the safe mark without rising; 0 if less than 30 s.",
+        p->below_safe_mark_s);
     put_counter(out, "op_conductor_failovers_total", "Unplanned changes of leader. Each is counted by one member.",
                 p->failovers_total);
     put_pair(out, "op_conductor_sequencer_starts_count",
@@ -300,6 +304,9 @@ static void put_chain(struct text *out, const struct page_consensus *p)
     metrics_put_gauge(out, "op_conductor_unproven_reorg",
                       "1 while the chain is stalled because no quorum can confirm an L1 reorg.",
                       p->recovery.state == RECOVERY_UNPROVEN);
+    metrics_put_gauge(out, "op_conductor_node_on_orphaned_blocks",
+                      "1 while op-node is on committed blocks that a confirmed L1 reorg has orphaned.",
+                      hash_is_known(p->last_good.hash));
     put_counter(out, "op_conductor_kept_damaged_total",
                 "Retained payloads or files that were found damaged or missing.", p->retained_damaged_total);
     metrics_put_gauge(out, "op_conductor_safe_mark_number", "Highest block that a quorum has reported as safe.",

@@ -124,14 +124,14 @@ struct conductor_status {
     enum node_tristate sequencer_active, conductor_enabled, el_syncing;
     const char *health_name, *health_text;
     struct status_block node_head, safe_head;
-    uint64_t safe_lag_s, safe_interval_s, l1_lag_s, block_time_ms;
+    uint64_t safe_lag_s, safe_interval_s, below_safe_mark_s, l1_lag_s, block_time_ms;
     struct {
         /* The kind of consensus client. It is CLIENT_AUTO (not detected) if the conductor is a witness or runs an
          * earlier release, or if its op-node has never answered. */
         enum client_kind kind;
         enum client_fault fault;
         enum engine_state engine;
-        bool is_managed, has_engine;
+        bool is_managed, has_engine, is_in_first_reset, is_supernode;
         uint64_t gas_limit, block_bytes;
         struct status_block block;
     } client;

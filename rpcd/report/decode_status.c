@@ -243,12 +243,15 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->safe_head = block(s, json, "safe_head");
     s->safe_lag_s = number(s, json, "safe_lag_s");
     s->safe_interval_s = number(s, json, "safe_interval_s");
+    s->below_safe_mark_s = number(s, json, "below_safe_mark_s");
     s->l1_lag_s = number(s, json, "l1_lag_s");
     s->block_time_ms = number(s, json, "block_time_ms");
     s->client.kind = kind < CLIENT_KIND_COUNT ? kind : CLIENT_UNKNOWN;
     s->client.fault = status_value_of(NAMES_OF_CLIENT_FAULT, text(s, client, "trouble"), CLIENT_FAULT_NONE);
     s->client.is_managed = flag(s, client, "managed");
     s->client.has_engine = flag(s, client, "has_engine");
+    s->client.is_in_first_reset = flag(s, client, "first_reset");
+    s->client.is_supernode = flag(s, client, "supernode");
     s->client.engine = status_value_of(NAMES_OF_ENGINE, text(s, client, "engine"), ENGINE_UNCHECKED);
     s->client.gas_limit = number(s, client, "gas_limit");
     s->client.block_bytes = number(s, client, "block_bytes");

@@ -65,7 +65,7 @@ enum method_kind {
     X(SYNC_STATUS, "optimism_syncStatus", "", KIND_PROXY, READ, ask_node)                                              \
     X(OUTPUT_AT_BLOCK, "optimism_outputAtBlock", "s", KIND_PROXY, READ, ask_node)                                      \
     X(ROLLUP_CONFIG, "optimism_rollupConfig", "", KIND_PROXY, READ, ask_node)                                          \
-    X(SEQUENCER_ACTIVE, "admin_sequencerActive", "", KIND_PROXY, READ, ask_node)
+    X(SEQUENCER_ACTIVE, "admin_sequencerActive", "", KIND_PROXY, READ, ask_sequencer_active)
 
 enum method_id {
 #define X(id, name, params, kind, access, handler) METHOD_##id,

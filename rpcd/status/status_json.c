@@ -259,7 +259,8 @@ static void put_client(struct text *o, const struct msg_health *health, const st
              c->fault != CLIENT_FAULT_NONE ? c->block_bytes : 0);
     put_block(o, c->fault != CLIENT_FAULT_NONE, &c->block);
     put_unknown_fork(o, c->unknown_fork, health->unsafe_timestamp);
-    text_put(o, ",\"engine\":\"%s\"}", status_name_of(NAMES_OF_ENGINE, c->engine));
+    text_put(o, ",\"engine\":\"%s\",\"first_reset\":%s,\"supernode\":%s}", status_name_of(NAMES_OF_ENGINE, c->engine),
+             bool_text(c->is_in_first_reset != 0), bool_text(c->is_supernode != 0));
 }
 
 static void put_consensus(struct text *o, const struct page_consensus *p, bool is_fresh)
@@ -357,6 +358,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_supervisor(out, &supervisor, has_supervisor, halt);
     put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health);
+    text_put(out, ",\"below_safe_mark_s\":%" PRIu64, supervisor.below_safe_mark_s);
     put_client(out, &health.last, &supervisor);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);

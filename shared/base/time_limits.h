@@ -87,6 +87,11 @@ static inline uint64_t limit_health_age_ms(const struct base_intervals *p)
  * time between those checks doubles from LIMIT_RECHECK_FIRST_MS up to LIMIT_RECHECK_MAX_MS. */
 #define LIMIT_RECHECK_FIRST_MS UINT64_C(1000)
 #define LIMIT_RECHECK_MAX_MS UINT64_C(5000)
+/* The longest estimate for the resets that base-consensus has queued at its start (healthd/checks/first_reset.h). */
+#define LIMIT_FIRST_RESET_MAX_MS UINT64_C(300000)
+/* Until those resets are known to be over, the pause between admin calls doubles within these limits. */
+#define LIMIT_ADMIN_PAUSE_FIRST_MS UINT64_C(10000)
+#define LIMIT_ADMIN_PAUSE_MAX_MS (4 * LIMIT_FIRST_RESET_MAX_MS)
 /* The minimum time between two restarts of a hanging op-node doubles up to this value. */
 #define LIMIT_HANG_BACKOFF_MAX_MS UINT64_C(300000)
 

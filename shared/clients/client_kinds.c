@@ -22,7 +22,7 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                      .aliases = " kona ",
                      .user_agent = "kona",
                      .quirks = QUIRK_GOSSIPS_REFUSED | QUIRK_ACCEPTS_ANY_BLOCK | QUIRK_OMITS_HEAD | QUIRK_RESET_HARMS |
-                               QUIRK_RETRIES_FOREVER | QUIRK_SLOW_STATUS,
+                               QUIRK_RETRIES_FOREVER | QUIRK_SLOW_STATUS | QUIRK_KEEPS_ORPHANED,
                      .request_max_bytes = (size_t)10 << 20,
                      .caveat = "it gossips a block even if its commit has failed",
                      .stopped_variable = "KONA_NODE_SEQUENCER_STOPPED",
@@ -31,7 +31,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
     [CLIENT_BASE] = {.name = "base-consensus",
                      .aliases = " base ",
                      .user_agent = "base",
-                     .quirks = QUIRK_COMMITS_FIRST | QUIRK_CHECKS_START | QUIRK_REPEATS_REFUSED | QUIRK_SLOW_STATUS,
+                     .quirks = QUIRK_COMMITS_FIRST | QUIRK_CHECKS_START | QUIRK_REPEATS_REFUSED | QUIRK_SLOW_STATUS |
+                               QUIRK_RETRIES_FOREVER | QUIRK_KEEPS_ORPHANED | QUIRK_RESTARTS_RESET,
                      .request_max_bytes = (size_t)10 << 20,
                      .caveat = "after a refused commit, it builds nothing until it is restarted",
                      .stopped_variable = "BASE_NODE_SEQUENCER_STOPPED",
@@ -72,6 +73,19 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
      * "v", while the other clients' versions begin with a digit. */
     bool has_agent = user_agent != NULL && *user_agent != '\0';
     return !has_agent && version != NULL && *version == 'v' ? CLIENT_OP_NODE : CLIENT_UNKNOWN;
+}
+
+size_t client_supernode_url_length(const char *node_url)
+{
+    const char *host = strstr(node_url, "://");
+    for (const char *slash = host != NULL ? strchr(host + 3, '/') : NULL; slash != NULL;
+         slash = strchr(slash + 1, '/')) {
+        const size_t digits = strspn(slash + 1, "0123456789");
+        const char *rest = slash + 1 + digits;
+        if (digits > 0 && (*rest == '\0' || strcmp(rest, "/") == 0))
+            return (size_t)(slash + 1 - node_url);
+    }
+    return 0;
 }
 
 enum client_error client_read_error(int code, const char *text)

@@ -31,6 +31,10 @@ enum client_quirk {
     /* While the client has an unsafe head but no safe head, it is syncing and cannot sequence. */
     QUIRK_SYNCS_FIRST = 1 << 10,
     QUIRK_QUICK_STATUS = 1 << 11, /* optimism_syncStatus is served from memory, so a late response means a hang. */
+    /* The client builds on an L1 origin that has been reorged out, and neither a reset nor a restart rewinds it. */
+    QUIRK_KEEPS_ORPHANED = 1 << 12,
+    /* An admin call makes the client repeat the reset with which it starts (healthd/checks/first_reset.h). */
+    QUIRK_RESTARTS_RESET = 1 << 13,
 };
 
 struct client {
@@ -53,12 +57,23 @@ static inline bool client_has(uint32_t kind, uint32_t quirks)
     return (client_of(kind)->quirks & quirks) != 0;
 }
 
+/* Returns true if only an operator can make the client leave orphaned blocks, by rewinding its execution client. */
+static inline bool client_needs_manual_rewind(uint32_t kind)
+{
+    return client_has(kind, QUIRK_KEEPS_ORPHANED) && !client_has(kind, QUIRK_ACCEPTS_ANY_BLOCK);
+}
+
 /* Parses the value of --node.kind. Returns CLIENT_KIND_COUNT if the text is not a known name or alias. */
 enum client_kind client_kind_parse(const char *text);
 #define CLIENT_KINDS_TEXT "auto, op-node, kona-node, base-consensus or unknown"
 
 /* Detects the client from userAgent in opp2p_self and from the result of optimism_version. Either may be NULL. */
 enum client_kind client_kind_detect(const char *user_agent, const char *version);
+
+/* op-supernode serves each chain at URL/CHAIN_ID, and this method at URL. */
+#define CLIENT_SUPERNODE_METHOD "heartbeat_check"
+/* Returns the length of URL and its slash if `node_url` has that form, and otherwise 0. */
+size_t client_supernode_url_length(const char *node_url);
 
 /* The command-line flags that give a client its L1 endpoint. */
 #define CLIENT_L1_FLAG "l1"

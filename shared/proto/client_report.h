@@ -39,6 +39,9 @@ struct client_report {
     uint64_t silent_ms;    /* How long op-node has answered no call at all. */
     uint32_t has_engine;
     uint32_t engine; /* An enum engine_state. */
+    /* For QUIRK_RESTARTS_RESET: the client cannot sequence yet, and an admin call may still delay it. */
+    uint32_t is_in_first_reset, may_restart_reset;
+    uint64_t is_supernode; /* --node.rpc names one of the chains of an op-supernode. */
     struct hard_fork unknown_fork;
 };
 

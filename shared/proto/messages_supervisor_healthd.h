@@ -80,7 +80,8 @@ enum node_verb {
     NODE_CMD_START_ON_OWN_HEAD, /* Stop the sequencer, and start it on op-node's own head if that is still `head`. */
     NODE_CMD_FOLLOW,            /* Replay the missing payloads to an op-node that does not sequence. */
     NODE_CMD_CANCEL,            /* Abort the current replay. This command has no answer. */
-    NODE_CMD_CHECK              /* Run a full health check now. The answer is MSG_HEALTH. */
+    NODE_CMD_CHECK,             /* Run a full health check now. The answer is MSG_HEALTH. */
+    NODE_CMD_CHECK_WEDGED       /* Find out whether the stopped sequencer is stuck on a block. There is no answer. */
 };
 
 struct msg_node_cmd {

@@ -229,6 +229,7 @@ struct page_supervisor {
     uint64_t replayed_blocks_total; /* The blocks that this node replayed to its op-node as a follower. */
     /* The cluster has no block, but a sequencer's blocks keep raising op-node's head. */
     uint64_t sees_uncommitted_blocks;
+    uint64_t below_safe_mark_s; /* How long op-node's safe head has stayed below the safe mark, if that has lasted. */
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes; /* The log bytes that are not yet written to standard output. */
     uint64_t is_stalled;

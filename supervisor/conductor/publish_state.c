@@ -56,6 +56,8 @@ void conductor_publish_page(struct conductor *c)
     s->replayed_blocks_total = c->sequencer.replayed_total;
     s->wait_reason = facts_is_shadowing(f) ? WAIT_NONE : c->wait.reason;
     s->sees_uncommitted_blocks = fence_sees_uncommitted_blocks(&c->fence, f);
+    s->below_safe_mark_s =
+        f->node.sequencer != SEQUENCER_DOWN ? safe_mark_gap_lasting_s(&f->safe_mark_gap, f->now_ns) : 0;
     if (memcmp(s, &c->published.page, sizeof *s) == 0)
         return;
     note_state(c);

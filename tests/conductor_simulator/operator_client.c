@@ -107,6 +107,10 @@ void operator_put_clients_back(struct world *w)
         return;
     uint32_t good = find_last_good(w, w->chain_head);
     bool is_needed = good != w->chain_head && !operator_is_needless(w), is_done = true;
+    /* Once one client has been rewound, the cluster discards the blocks, and the other clients are still on them. */
+    for (struct host *h = w->hosts; good == w->chain_head && h < w->hosts + w->host_count; h++)
+        if (w->like->takes != TAKES_ANY && h->sup.up && h->sup_page.ready_reason != READY_OK && !h->opnode.active)
+            (void)put_back(h);
     op->dead_ms = !is_needed ? 0 : op->dead_ms != 0 ? op->dead_ms : w->now_ms;
     if (!is_needed && op->has_paused)
         tell_all(w, ADMIN_RESUME);

@@ -10,6 +10,7 @@
 #include <endian.h>
 #include <string.h>
 
+#define NOTIFY_AGAIN_MS 250
 #define MS UINT64_C(1000000)
 #define COMMIT_TIMEOUT_NS (1000 * MS)
 #define COMMIT_HOLD_NS (800 * MS)
@@ -52,10 +53,21 @@ static void end_refusal(struct host *h, int rc)
         tell(h, caller, rc);
 }
 
+static void note_refusal(struct host *h, uint32_t block)
+{
+    if (block == h->refused.block && h->world->now_ms >= h->refused.notified_ms + NOTIFY_AGAIN_MS) {
+        channel_send(h, RPC_TO_SUP, MSG_COMMIT_REPEATED, 0, &(struct msg_empty){0}, sizeof(struct msg_empty), -1);
+        h->refused.notified_ms = h->world->now_ms;
+    }
+    h->refused.block = block;
+}
+
 static void answer(struct rpc_commit *c, struct host *h, int rc)
 {
     bool is_awaited = !c->caller_gone && c->caller != 0;
     c->caller_gone = true;
+    if (is_awaited && rc != 0 && h->rpc.up)
+        note_refusal(h, c->block);
     if (is_awaited && rc != 0 && rc != OC_EGAP && h->rpc.up && h->sup_page.kills_node_on_refusal != 0)
         end_node_first(h, c->caller, rc);
     else if (is_awaited)

@@ -63,16 +63,22 @@ static void wedge_unnoticed(struct host *h)
     faults_heal_links(w);
 }
 
-/* The new conductor finds the sequencer inactive, so the node reports that it is ready. That costs an attempt if it is
- * chosen, but no block. After the restart in the runbook, it can lead again. */
+/* The new conductor finds the sequencer inactive, so only its commits show that it is wedged. After a restart by its
+ * conductor or an operator, it can lead again. */
 void scenario_wedged_follower(struct world *w)
 {
     struct host *wedged = expect_calm(w);
     if (world_count_voters(w) < 3 || scenarios_find_other_sequencer(w, wedged) == NULL)
         return;
     wedge_unnoticed(wedged);
-    run_ms(w, NOTICE_MS);
-    if (w->like->after_failed_commit == FAILED_REPEATS && !opnode_holds_refused(&wedged->opnode))
+    bool was_wedged = false;
+    for (const uint64_t end_ms = w->now_ms + NOTICE_MS; w->now_ms < end_ms; run_ms(w, 100)) {
+        const bool is_wedged = opnode_holds_refused(&wedged->opnode);
+        if (is_wedged && was_wedged && wedged->sup.up && wedged->sup_page.ready_reason == READY_OK)
+            world_fail(w, "the node is ready although its client is wedged");
+        was_wedged |= is_wedged;
+    }
+    if (w->like->after_failed_commit == FAILED_REPEATS && !was_wedged)
         world_fail(w, "the client is not wedged, so this scenario tests nothing");
     struct host *leader = world_find_leader(w);
     if (leader != NULL && dice_chance(&w->dice, 50))

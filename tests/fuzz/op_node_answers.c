@@ -88,6 +88,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             round_start(NULL, &config, (how & KNOCKS) != 0 ? ROUND_PING : KINDS[how & 3], 1000, on_done, &config);
         if (round == NULL)
             abort();
+        if ((how & KNOCKS) == 0)
+            round_ask_sequencer(round, 1000);
         round_ask_identity(round, 1000);
         round_ask_ancestor(round, 5);
         while (op_node_answer(&in))

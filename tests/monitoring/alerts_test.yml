@@ -121,6 +121,8 @@ tests:
       - {eval_time: 16m, alertname: OpConductorUnsafeReorg}
       - {eval_time: 16m, alertname: OpConductorBlockRefused}
       - {eval_time: 16m, alertname: OpConductorReorgUnproven}
+      - {eval_time: 16m, alertname: OpConductorOnOrphanedBlocks}
+      - {eval_time: 16m, alertname: OpConductorBelowSafeMark}
       - {eval_time: 16m, alertname: OpConductorL1EndpointUseless}
       - {eval_time: 16m, alertname: OpConductorL1EndpointBehind}
       - {eval_time: 16m, alertname: OpConductorKeptBlocksCapped}
@@ -314,6 +316,34 @@ tests:
               summary: "The chain of conductors is stalled by an unconfirmed L1 reorg"
               description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
               runbook: docs/runbooks.md#opconductorreorgunproven
+  - name: the clients stay on orphaned blocks, after a reorg that they followed in time
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_node_on_orphaned_blocks{job="conductors",instance="a"}', values: '1x6 0x5 1x50'}
+    alert_rule_test:
+      - {eval_time: 100s, alertname: OpConductorOnOrphanedBlocks}
+      - eval_time: 3m
+        alertname: OpConductorOnOrphanedBlocks
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The clients of conductors stay on blocks that an L1 reorg has orphaned"
+              description: "The chain cannot continue until a client rewinds. `conductorctl doctor` names the last valid block."
+              runbook: docs/runbooks.md#opconductoronorphanedblocks
+  - name: a safe head stays below the safe mark
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_node_below_safe_mark_seconds{job="conductors",instance="a"}', values: '0x10 30+5x50'}
+    alert_rule_test:
+      - {eval_time: 100s, alertname: OpConductorBelowSafeMark}
+      - eval_time: 3m
+        alertname: OpConductorBelowSafeMark
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The safe head of a stays below the safe mark"
+              description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
+              runbook: docs/runbooks.md#opconductorbelowsafemark
   - name: the replicated state fails a check
     interval: 5s
     input_series:

@@ -13,6 +13,7 @@
 #define WAITING_MAX 1024
 #define LEADER_TIMEOUT_MS 1000
 #define REASON_MAX_BYTES 400
+#define RPC_ERR_NOT_LEADER (-32002)
 
 static struct {
     rpc_method_fn fn;
@@ -32,6 +33,7 @@ void admin_refuse(const struct sim *s, struct rpc_call *call, const char *reason
 /* Returns true if `fn` has to leave the call alone for now. */
 static bool waits(struct sim *s, rpc_method_fn fn, struct rpc_call *call, struct json_span params)
 {
+    derivation_on_admin_call(s->derivation);
     if (s->cfg.like->admin_in_commit == ADMIN_INTERRUPTS)
         sequencer_interrupt_commit(s->sequencer);
     if (s->cfg.like->admin_in_commit != ADMIN_WAITS || !sequencer_is_committing(s->sequencer))
@@ -120,6 +122,8 @@ static void start_if_leader(const struct question *q, struct json_span leads, co
     snprintf(reason, sizeof reason, "sequencer leader check failed: %s", error);
     if (json_span_is(leads, "true"))
         start_as_leader(q);
+    else if (json_span_is(leads, "false") && q->s->cfg.like->has_not_leader_code)
+        rpc_error(q->call, RPC_ERR_NOT_LEADER, "Node is not the conductor leader.");
     else
         admin_refuse(q->s, q->call, json_span_is(leads, "false") ? "sequencer is not the leader, aborting" : reason);
 }

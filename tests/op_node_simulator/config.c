@@ -175,6 +175,8 @@ static int check(const struct config *cfg)
     else if (cfg->sync_mode != NULL && strcmp(cfg->sync_mode, "execution-layer") != 0 &&
              strcmp(cfg->sync_mode, "consensus-layer") != 0)
         wrong = "--syncmode must be execution-layer or consensus-layer";
+    else if (cfg->max_safe_lag != 0 && cfg->like->rejects_max_safe_lag)
+        wrong = "this client has no --sequencer.max-safe-lag";
     else if (cfg->conductor_timeout_ms == 0)
         wrong = "--conductor.rpc-timeout-ms must not be 0";
     if (wrong != NULL)

@@ -35,11 +35,34 @@ struct derivation {
     uint64_t safe;              /* number */
     struct block_ref lost_head; /* what op-node takes for the head, slot_ms 0: the client's */
     uint64_t lost_at_ms;
+    bool is_starting; /* the sequencer has not been told that the first resets are over */
+    uint64_t started_ms;
+    uint64_t first_resets; /* how many follow each other from started_ms on */
 };
+
+static bool are_first_resets_over(const struct derivation *d, uint64_t count)
+{
+    const struct sim *s = d->s;
+    return !s->cfg.like->restarts_first_reset ||
+           clock_mono_ms() >= d->started_ms + count * (uint64_t)s->mis.value[SW_first_reset_ms];
+}
 
 bool derivation_is_resetting(const struct derivation *d)
 {
-    return d->state >= RESET_DUE;
+    return d->state >= RESET_DUE || !are_first_resets_over(d, d->first_resets);
+}
+
+bool derivation_knows_safe_head(const struct derivation *d)
+{
+    return are_first_resets_over(d, 1);
+}
+
+void derivation_on_admin_call(struct derivation *d)
+{
+    if (are_first_resets_over(d, d->first_resets))
+        return;
+    d->first_resets++;
+    journal_write(&d->s->journal, "reset_queued", chain_head(d->s->chain), NULL);
 }
 
 bool derivation_is_stuck(const struct derivation *d)
@@ -221,6 +244,12 @@ static void on_timer(uv_timer_t *timer)
     if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang] || s->mis.value[SW_no_l1] ||
         head_is_syncing(s->head) || head_is_choked(s->head))
         return;
+    if (!are_first_resets_over(d, d->first_resets))
+        return;
+    if (d->is_starting) {
+        d->is_starting = false;
+        sequencer_wake(s->sequencer);
+    }
     if (d->state == RESET_RUNNING) {
         /* The switch is read anew, so that a test can hold a reset for as long as it looks at it. */
         if (now >= d->reset_began_ms + (uint64_t)s->mis.value[SW_reset_ms])
@@ -249,6 +278,9 @@ struct derivation *derivation_new(struct sim *s)
     if (d == NULL)
         abort();
     d->s = s;
+    d->is_starting = s->cfg.like->restarts_first_reset;
+    d->started_ms = clock_mono_ms();
+    d->first_resets = 2;
     d->timer.data = d;
     uv_timer_init(s->loop, &d->timer);
     uv_timer_start(&d->timer, on_timer, STEP_MS, STEP_MS);

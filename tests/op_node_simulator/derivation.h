@@ -21,6 +21,9 @@ void derivation_start(struct derivation *d);
 
 /* A reset is due or under way: payloads wait until it is over. */
 bool derivation_is_resetting(const struct derivation *d);
+/* False during the very first reset of a client with restarts_first_reset. */
+bool derivation_knows_safe_head(const struct derivation *d);
+void derivation_on_admin_call(struct derivation *d);
 /* The execution client's head is not the one that op-node knows: no block can be built or adopted. */
 bool derivation_is_stuck(const struct derivation *d);
 

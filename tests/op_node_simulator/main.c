@@ -177,6 +177,12 @@ static void serve_l1(struct sim *s, void *data)
     rpc_serve(s, data, rpc_l1_methods);
 }
 
+static uint32_t request_max_ms(const struct sim *s)
+{
+    const uint32_t own_ms = s->cfg.like->request_max_ms, other_ms = (uint32_t)s->mis.value[SW_request_max_ms];
+    return own_ms != 0 && other_ms != 0 ? other_ms : own_ms;
+}
+
 static void serve_node(struct sim *s, struct http_request *req)
 {
     const char *path = http_request_path(req);
@@ -193,7 +199,7 @@ static void serve_node(struct sim *s, struct http_request *req)
     else if (len > s->cfg.like->request_max_bytes)
         http_respond_text(req, 413, "content length too large\n");
     else
-        rpc_serve_within(s, req, rpc_node_methods, s->cfg.like->request_max_ms);
+        rpc_serve_within(s, req, rpc_node_methods, request_max_ms(s));
 }
 
 static void serve_node_later(struct sim *s, void *data)

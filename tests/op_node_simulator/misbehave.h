@@ -51,6 +51,8 @@
     X(l1_replace, "L1 has another block in place of this L2 block, now: op-node goes on from that one")                \
     X(l1_notice_ms, "derivation notices an L1 reorg that much later; below 0: never. A sequencer still does")          \
     X(reset_ms, "a reset of op-node's derivation takes that long (200)")                                               \
+    X(first_reset_ms, "each of the resets with which base-consensus starts takes that long")                           \
+    X(request_max_ms, "instead of the client's own time limit for a request")                                          \
     X(safe_after_blocks, "a block's batch is on L1 that many block times after the block (10)")                        \
     X(cross_safe_at, "as with interop: safe_l2 and finalized_l2 stay at this block, and local_safe_l2 goes on")        \
     X(future_time, "the rollup config schedules a fork named future for this Unix time")                               \

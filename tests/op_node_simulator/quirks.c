@@ -8,9 +8,9 @@
 
 /* base-consensus began as a copy of kona-node. */
 #define RUST                                                                                                           \
-    .request_max_bytes = 10 << 20, .request_max_ms = 2000, .url_enables_conductor = true, .starts_at_once = true,      \
-    .repeats_are_fine = true, .hides_reasons = true, .override_asks = true, .accepts_wrong_hash = true,                \
-    .resets_at_once = true, .ignores_max_safe_lag = true
+    .request_max_bytes = 10 << 20, .url_enables_conductor = true, .starts_at_once = true, .repeats_are_fine = true,    \
+    .hides_reasons = true, .override_asks = true, .accepts_wrong_hash = true, .resets_at_once = true,                  \
+    .chokes_on_invalid = true, .keeps_lost_origins = true, .ignores_max_safe_lag = true
 
 static const struct quirks QUIRKS[] = {
     {.name = "op-node", OP_NODE},
@@ -22,6 +22,7 @@ static const struct quirks QUIRKS[] = {
         .user_agent = "kona",
         .version = "0.3.2",
         .variable_prefix = "KONA_NODE_",
+        .request_max_ms = 2000,
         .after_failed_commit = FAILED_GOES_ON,
         .admin_in_commit = ADMIN_WAITS,
         .first_head = FIRST_HEAD_AFTER_WORK,
@@ -30,8 +31,6 @@ static const struct quirks QUIRKS[] = {
         .status_takes_turns = true,
         .waits_without_limit = true,
         .starts_unchecked = true,
-        .chokes_on_invalid = true,
-        .keeps_lost_origins = true,
     },
     {
         .name = "base",
@@ -39,9 +38,14 @@ static const struct quirks QUIRKS[] = {
         .user_agent = "base",
         .version = "0.0.0",
         .variable_prefix = "BASE_NODE_",
+        .request_max_ms = 60000,
         .after_failed_commit = FAILED_REPEATS,
         .admin_in_commit = ADMIN_INTERRUPTS,
         .status_l1_trips = 1,
+        .answers_timeout = true,
+        .has_not_leader_code = true,
+        .restarts_first_reset = true,
+        .rejects_max_safe_lag = true,
     },
 };
 

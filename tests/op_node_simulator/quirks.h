@@ -53,6 +53,10 @@ struct quirks {
     bool resets_at_once;        /* done when it answers, and the heads are never zero meanwhile */
     bool keeps_lost_origins;    /* neither the sequencer nor a reset leaves them */
     bool ignores_max_safe_lag;  /* it only accepts the flag */
+    bool rejects_max_safe_lag;  /* it exits if it gets that flag */
+    bool answers_timeout;       /* after request_max_ms it sends HTTP 408 instead */
+    bool has_not_leader_code;   /* a start on a follower is error -32002 */
+    bool restarts_first_reset;  /* it starts with two resets, and each admin call before their end adds one */
     bool follows;               /* the switch "follow" is on */
 };
 

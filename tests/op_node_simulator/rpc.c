@@ -39,9 +39,10 @@ static void release_batch(struct rpc_batch *b)
 
 static void close_if_unanswered(struct sim *s, void *data)
 {
-    (void)s;
     struct rpc_batch *b = data;
-    if (b->req != NULL)
+    if (b->req != NULL && s->cfg.like->answers_timeout)
+        http_respond_text(b->req, 408, "");
+    else if (b->req != NULL)
         http_respond_abort(b->req);
     b->req = NULL;
     release_batch(b);

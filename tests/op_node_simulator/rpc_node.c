@@ -82,8 +82,8 @@ static char *sync_status(const struct sim *s)
         return NULL;
     const struct block_ref *head =
         derivation_is_stuck(s->derivation) ? derivation_unsafe_head(s->derivation) : head_shown(s->head);
-    const struct block_ref *safe =
-        head != NULL && !head_is_syncing(s->head) ? derivation_safe_head(s->derivation) : NULL;
+    const bool has_safe = head != NULL && !head_is_syncing(s->head) && derivation_knows_safe_head(s->derivation);
+    const struct block_ref *safe = has_safe ? derivation_safe_head(s->derivation) : NULL;
     bool is_known = derivation_knows_heads(s->derivation);
     uint64_t current, newest = l1_head(&s->l1, sim_l1_known_ms(s));
     const struct l1 *followed = derivation_l1(s->derivation, &current);

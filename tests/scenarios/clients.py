@@ -1,4 +1,4 @@
-"""Consensus clients with other habits than a default op-node (tests/op_node_simulator/habits.h)."""
+"""Consensus clients with other quirks than a default op-node (tests/op_node_simulator/quirks.h)."""
 import contextlib
 import json
 import re

@@ -8,7 +8,7 @@
  * op-node does not import is not reported as rejected (COND_REJECTS_BLOCK). */
 #define CONDS_PREVENT_IMPORT                                                                                           \
     (COND(UNCHECKED) | COND(NODE_UNRESPONSIVE) | COND(CHECK_FAILS) | COND(EL_SYNCING) | COND(EL_AWAITS_REPLAY) |       \
-     COND(REWOUND) | COND(DIVERGED))
+     COND(REWOUND) | COND(DIVERGED) | COND(FIRST_RESET))
 
 /* Returns whether op-node's head, if stale, is so only because the whole chain is behind. On a leader, that is the case
  * if op-node is building blocks and catching up. On a follower or during an ordered halt, op-node must have all
@@ -32,7 +32,8 @@ static uint64_t check_clients(const struct facts *f)
     found |= COND_IF(CONDUCTOR_DISABLED, h->conductor_enabled == NODE_NO);
     found |= COND_IF(NODE_UNRESPONSIVE, !op_node_answers(n));
     found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
-    found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED));
+    found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED) || facts_repeats_commit(f));
+    found |= COND_IF(FIRST_RESET, h->client.is_in_first_reset != 0);
     found |= COND_IF(CHECK_FAILS, !op_node_is_healthy_except_age(n));
     found |= COND_IF(NO_PEERS, n->has_no_peers);
     if (op_node_fails(n, HEALTH_EL_GONE))

@@ -28,6 +28,7 @@ static const struct {
     ROW(EL_UNRESPONSIVE,    HEALTH,   UNHEALTHY,          NONE,        false),
     ROW(EL_LOST_BLOCKS,     HEALTH,   UNHEALTHY,          MAYBE,       true),
     ROW(WEDGED,             HEALTH,   UNHEALTHY,          NONE,        false),
+    ROW(FIRST_RESET,        HEALTH,   UNKNOWN,            NONE,        true),
     ROW(CHECK_FAILS,        HEALTH,   UNHEALTHY,          FULL,        false),
     ROW(NO_PEERS,           HEALTH,   UNHEALTHY,          FULL,        false),
     ROW(REWOUND,            HEALTH,   AWAITS_EVIDENCE,    MAYBE,       false),

@@ -26,7 +26,8 @@ enum condition {
     COND_EL_EXITED,
     COND_EL_UNRESPONSIVE,
     COND_EL_LOST_BLOCKS,
-    COND_WEDGED, /* op-node is stuck on a block, and does not answer admin_stopSequencer. */
+    COND_WEDGED,      /* op-node is stuck on a block: it retries its commit, or does not answer admin_stopSequencer. */
+    COND_FIRST_RESET, /* The client has just started, and cannot sequence yet (QUIRK_RESTARTS_RESET). */
     COND_CHECK_FAILS,
     COND_NO_PEERS, /* op-node fails its peer check, and has not a single P2P peer. */
     COND_REWOUND,  /* op-node rewound its unsafe head, and consensus waits for evidence of an L1 reorg. */

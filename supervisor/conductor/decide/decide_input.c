@@ -117,8 +117,9 @@ static struct wait find_start_wait(const struct situation *s, const struct asses
      * only once those blocks are back. A start of the sequencer need not wait, because it replays the lost blocks. The
      * same holds for the replay that follows a rejected commit. */
     const bool needs_el_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
+    const uint64_t unavailable = COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED) | COND(FIRST_RESET);
     const struct wait waits[] = {
-        {WAIT_OP_NODE, assessment_has(a, COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED)) ? DECIDE_NEVER : 0},
+        {WAIT_OP_NODE, assessment_has(a, unavailable) ? DECIDE_NEVER : 0},
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},
         a->fence_wait,
         {WAIT_CLIENT_HEAD, needs_el_head ? f->node.el_rewound_until_ns : 0},

@@ -47,6 +47,9 @@
  *   case 4      A leader stops its sequencer, and is rewound to the last valid block. A follower waits for case 5.
  *   cases 5, 6  The sequencer is stopped, and the committed blocks are replayed.
  *
+ * Any other client with QUIRK_KEEPS_ORPHANED cannot be rewound through its RPC at all. In cases 4 and 5, its sequencer
+ * stays stopped until an operator has rewound its execution client.
+ *
  * Finally, remove_harmful_steps() drops any step that would harm this particular client.
  */
 #include "supervisor/conductor/decide/recovery_action.h"
@@ -179,6 +182,15 @@ static struct recovery_action choose_for_client_rewound_by_replay(const struct r
         .method = RECOVER_BY_REPLAY, .reason = READY_OK, .may_rewind = in->leads && in->is_alone_ahead};
 }
 
+/* ---- clients that only an operator can rewind ---- */
+
+static struct recovery_action choose_for_client_rewound_by_operator(const struct recovery_action_input *in)
+{
+    if (in->position == POSITION_ON_ORPHANED || in->position == POSITION_ON_DISCARDED)
+        return (struct recovery_action){.method = RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH, .must_stop = true};
+    return choose_for_self_rewinding_client(in);
+}
+
 /* ---- all clients ---- */
 
 static void remove_harmful_steps(const struct recovery_action_input *in, struct recovery_action *action)
@@ -200,6 +212,8 @@ struct recovery_action recovery_action_choose(const struct recovery_action_input
     struct recovery_action action;
     if (client_has(in->client_kind, QUIRK_ACCEPTS_ANY_BLOCK))
         action = choose_for_client_rewound_by_replay(in);
+    else if (client_needs_manual_rewind(in->client_kind))
+        action = choose_for_client_rewound_by_operator(in);
     else
         action = choose_for_self_rewinding_client(in);
     remove_harmful_steps(in, &action);

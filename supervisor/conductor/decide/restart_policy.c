@@ -99,7 +99,7 @@ struct restart_decision restart_policy_for_discarded(const struct facts *f)
     if (f->position.kind != POSITION_ON_DISCARDED || !hash_is_known(f->node.health.unsafe_head.hash))
         return (struct restart_decision){0};
     if (!f->node.is_managed || !may_act(f) || f->controls.overridden ||
-        op_node_has_quirk(&f->node, QUIRK_ACCEPTS_ANY_BLOCK))
+        op_node_has_quirk(&f->node, QUIRK_KEEPS_ORPHANED))
         return (struct restart_decision){0};
     return (struct restart_decision){.why = "op-node has stayed on discarded blocks, and the chain is stalled"};
 }

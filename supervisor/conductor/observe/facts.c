@@ -219,8 +219,10 @@ struct op_node_changes facts_on_health(struct facts *f, const struct msg_health 
         if (h->node_reachable || !facts_is_building(f))
             progress_on_age(&f->progress, measure_stale_age_s(f), f->now_ns);
     }
-    if (changes.is_accepted)
+    if (changes.is_accepted) {
         safe_lag_on_health(&f->safe_lag, f->opts->max_safe_lag, h);
+        safe_mark_gap_on_health(&f->safe_mark_gap, h, f->cluster.view.marks.safe, f->now_ns);
+    }
     if (changes.has_abandoned_blocks)
         position_note_rewind(&f->position, h, f->now_ns);
     return changes;
@@ -329,6 +331,13 @@ bool facts_is_at_safe_lag(const struct facts *f)
 {
     const struct block_id *safe = &f->node.health.safe_head;
     return hash_is_known(safe->hash) && safe->number < facts_min_safe_head(f);
+}
+
+bool facts_repeats_commit(const struct facts *f)
+{
+    const struct op_node *n = &f->node;
+    return op_node_has_quirk(n, QUIRK_REPEATS_REFUSED) && !cluster_is_led_here(&f->cluster) &&
+           n->repeated_commit_ns != 0 && f->now_ns < n->repeated_commit_ns + LIMIT_UNREACHABLE_MS * MS_NS;
 }
 
 struct ownership facts_ownership(const struct facts *f)

@@ -15,6 +15,7 @@
 #include "supervisor/conductor/observe/progress_deadline.h"
 #include "supervisor/conductor/observe/rpcd_health.h"
 #include "supervisor/conductor/observe/safe_lag.h"
+#include "supervisor/conductor/observe/safe_mark_gap.h"
 #include "supervisor/config/options.h"
 
 enum pause {
@@ -71,6 +72,7 @@ struct facts {
     struct gossip_verdict gossip; /* It is meaningful only while this node leads. */
     struct objection objection;
     struct safe_lag safe_lag;
+    struct safe_mark_gap safe_mark_gap;
     struct op_node_position position;
     struct rpcd_health rpcd;
     struct clock_check clock;
@@ -123,6 +125,8 @@ bool facts_is_within_window(const struct facts *f);
 uint64_t facts_min_safe_head(const struct facts *f);
 /* Returns whether op-node builds nothing because it has reached --sequencer.max-safe-lag. */
 bool facts_is_at_safe_lag(const struct facts *f);
+/* Returns whether this node does not lead, and its client keeps retrying a commit that can no longer succeed. */
+bool facts_repeats_commit(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
 /* Returns whether this cluster has no block, and op-node runs a sequencer that may be somebody else's. For example, the
  * conductors are on trial beside those of another cluster, which runs the chain. A resume does not change the result.

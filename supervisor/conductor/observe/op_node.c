@@ -136,6 +136,7 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
                                 hash_is_known(h->unsafe_head.hash);
     /* An execution client that hung when healthd started fails no check, because its address may be a dummy. */
     const bool has_el_answered = n->is_checked && n->health.el_head.number == 0 && h->el_head.number != 0;
+    const bool has_started = n->health.client.is_in_first_reset != 0 && h->client.is_in_first_reset == 0;
     const uint32_t kind = n->health.client.kind;
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)
@@ -155,7 +156,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
         store_full_check(n, now_ns);
     changes.has_peers_again = had_no_peers && !n->has_no_peers;
     changes.passes_again = failed & ~n->failing;
-    changes.has_recovered = has_l1_again || has_synced || has_el_answered || has_head_again || changes.has_peers_again;
+    changes.has_recovered =
+        has_l1_again || has_synced || has_el_answered || has_head_again || has_started || changes.has_peers_again;
     compare_heads(n, head, now_ns, &changes);
     return changes;
 }
@@ -165,7 +167,7 @@ void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation)
     n->incarnation = incarnation;
     n->is_checked = n->has_answered = false;
     n->last_head = n->last_el_head = (struct block_id){0};
-    n->el_rewound_until_ns = 0;
+    n->el_rewound_until_ns = n->repeated_commit_ns = 0;
     /* A new op-node does not sequence, but it counts as idle only after it has confirmed that. */
     op_node_observe_sequencer(n, is_up ? OBSERVED_NODE_UP : OBSERVED_NODE_DOWN);
 }

@@ -60,8 +60,9 @@ struct op_node {
     /* After the execution client has rewound, a running sequencer gets no commit permit before this time. The field is
      * cleared when the execution client reaches the consensus head. */
     uint64_t el_rewound_until_ns;
-    uint64_t moved_ns;     /* When op-node's unsafe head last rose, or 0 if it never has. */
-    uint64_t l1_timestamp; /* The timestamp of the newest L1 head that op-node has reported. */
+    uint64_t repeated_commit_ns; /* When rpcd last rejected the same block twice in a row, or 0. */
+    uint64_t moved_ns;           /* When op-node's unsafe head last rose, or 0 if it never has. */
+    uint64_t l1_timestamp;       /* The timestamp of the newest L1 head that op-node has reported. */
     struct block_time block_time;
 };
 
@@ -70,7 +71,8 @@ struct op_node_changes {
     bool is_accepted; /* The report is about the current op-node process. If not, all other fields are false. */
     bool has_full_check;
     uint32_t passes_again; /* The HEALTH_BIT()s of the checks that had failed, and now pass. */
-    /* op-node has L1, peers or a head again, or its execution client has finished syncing or answers at last. */
+    /* op-node has L1, peers or a head again, or has ended its first reset, or its execution client has finished syncing
+     * or answers at last. */
     bool has_recovered;
     bool has_peers_again; /* op-node had no peer at all, and has one now. */
     bool may_be_new;      /* An unmanaged op-node answers again after an outage, so it may have been restarted. */

@@ -136,9 +136,24 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
     }
 }
 
+/* Returns whether consensus has rejected a block of a sequencer that lacked no block. Suppose that op-node is building
+ * block 101 when its follow source replaces block 90. op-node moves its head to the replacement, but keeps sealing
+ * block 101 until the chain has passed that height. Only a stop makes it drop that block. */
+static bool holds_outdated_block(const struct sequencer *q, const struct msg_node_result *res)
+{
+    return q->operation.verb == NODE_CMD_ACCEPT_RUNNING && q->permit.state == PERMIT_RESTORING && res->rc == NODE_OK &&
+           res->posted_count == 0 && !q->operation.is_partial;
+}
+
 void start_on_result(struct sequencer *q, const struct step_result *r)
 {
     const struct msg_node_result *res = r->node;
+    if (holds_outdated_block(q, res)) {
+        LOG_WARN("op-node is on the consensus head, but commits a block of another branch. Restarting its sequencer",
+                 LOG_U("number", res->head.number));
+        sequencer_stop(q);
+        return;
+    }
     if (!has_succeeded(q, res)) {
         if (res->rc == NODE_AHEAD)
             note_ahead(q, res);

@@ -113,6 +113,17 @@ static void test_errors(void **state)
             fail_msg("%d '%s'", rows[i].code, rows[i].text);
 }
 
+static void test_urls_that_may_name_a_supernode(void **state)
+{
+    (void)state;
+    assert_int_equal(client_supernode_url_length("http://node:8545/901"), strlen("http://node:8545/"));
+    assert_int_equal(client_supernode_url_length("https://proxy/10/super/10/"), strlen("https://proxy/10/super/"));
+    assert_int_equal(client_supernode_url_length("http://10"), 0);
+    assert_int_equal(client_supernode_url_length("http://node:8545/"), 0);
+    assert_int_equal(client_supernode_url_length("http://node/901/rpc"), 0);
+    assert_int_equal(client_supernode_url_length("http://node/0ab1"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +132,7 @@ int main(void)
         cmocka_unit_test(test_an_unknown_client_gets_no_trust),
         cmocka_unit_test(test_a_client_that_keeps_a_refused_block_has_a_caveat),
         cmocka_unit_test(test_errors),
+        cmocka_unit_test(test_urls_that_may_name_a_supernode),
     };
     return cmocka_run_group_tests_name("client kinds", tests, NULL, NULL);
 }

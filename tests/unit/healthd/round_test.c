@@ -61,7 +61,10 @@ static const struct round_facts *run_round_within(struct bench *b, enum round_ki
 {
     uint64_t limit_ns = clock_mono_ns() + UINT64_C(2000000) * TIMEOUT_MS;
     b->done = false;
-    assert_non_null(round_start(b->http, &b->config, kind, timeout_ms, on_done, b));
+    struct round *r = round_start(b->http, &b->config, kind, timeout_ms, on_done, b);
+    assert_non_null(r);
+    if (kind == ROUND_FULL || kind == ROUND_LIGHT)
+        round_ask_sequencer(r, timeout_ms);
     while (!b->done && clock_mono_ns() < limit_ns)
         test_loop_step(20);
     assert_true(b->done);
@@ -235,7 +238,7 @@ static void test_an_exit_is_distinguished_from_a_hang(void **state)
     }
     fake_node_free(b->node);
     b->node = NULL;
-    assert_int_equal(run_round(b, ROUND_FULL)->node_gone, ROUND_NODE_CALLS);
+    assert_int_equal(run_round(b, ROUND_FULL)->node_gone, 4);
 }
 
 static void count_loss(void *ctx)

@@ -78,6 +78,8 @@ static void test_each_kind_says_what_cannot_hold(void **state)
         look(&(struct client_report){.kind = rows[i].kind, .has_engine = 1}, rows[i].is_managed, 0);
         expect_last(1, rows[i].severity, rows[i].text, rows[i].remedy);
     }
+    look(&(struct client_report){.kind = CLIENT_OP_NODE, .has_engine = 1, .is_supernode = 1}, true, 0);
+    expect_last(1, DOCTOR_WARNING, "not supported as a sequencer", "--l2.follow.source");
     look(&(struct client_report){.kind = CLIENT_AUTO}, true, 0);
     assert_int_equal(report.count, 0);
 }
@@ -139,6 +141,8 @@ static void test_a_lost_origin_is_named_where_the_client_stays_on_it(void **stat
     (void)state;
     look(&(struct client_report){.kind = CLIENT_KONA, .has_engine = 1}, true, 64);
     expect_last(2, DOCTOR_ERROR, "above 64", "block 64");
+    look(&(struct client_report){.kind = CLIENT_BASE, .has_engine = 1}, true, 64);
+    expect_last(2, DOCTOR_ERROR, "above 64", "rewind its execution client to block 64 (0x40)");
     look(&(struct client_report){.kind = CLIENT_OP_NODE, .has_engine = 1}, true, 64);
     assert_int_equal(report.count, 1);
 }

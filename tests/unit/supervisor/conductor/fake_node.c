@@ -367,6 +367,7 @@ void fake_node_result(struct fake_node *f, const struct fake_sent *cmd, enum nod
 {
     struct msg_node_result m = {
         .verb = cmd->body.node_cmd.verb, .rc = rc, .sequencer_active = active, .head = cmd->body.node_cmd.head};
+    m.posted_count = f->posted_count;
     if (rc != NODE_OK && rc != NODE_ALREADY) /* healthd always gives a reason */
         snprintf(m.text, sizeof m.text, "op-node refused");
     deliver(f, MSG_NODE_RESULT, cmd->request_id, &m);

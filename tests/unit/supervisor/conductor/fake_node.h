@@ -43,6 +43,7 @@ struct fake_node {
     struct msg_status_report record; /* the newest status report for the peers */
     uint64_t derived_l1;             /* how far op-node has read L1 */
     struct msg_health more;          /* what fake_heads reports besides the heads */
+    uint32_t posted_count;           /* what fake_node_result reports */
     unsigned records, publishes, stop_finished, node_starts, node_stops, node_restarts, node_kills, node_dumps,
         worker_restarts;
     bool disables_el_sync; /* of the last kill */

@@ -32,6 +32,7 @@ static void answer_adopt(uint64_t above, enum node_rc rc)
     assert_int_equal(s.body.node_cmd.verb, NODE_CMD_ACCEPT_RUNNING);
     if (rc == NODE_AHEAD)
         s.body.node_cmd.head.number += 5; /* op-node's own head */
+    f->posted_count = above < f->consensus.head.number ? (uint32_t)(f->consensus.head.number - above) : 0;
     fake_node_result(f, &s, rc, NODE_YES);
 }
 
@@ -174,11 +175,30 @@ static void test_an_earlier_check_does_not_count(void **state)
     fake_run_ms(f, 5);
     fake_conflict(f, 10, false);
     fake_run_ms(f, 5);
+    f->posted_count = 1;
     fake_node_result(f, &s, NODE_OK, NODE_YES);
     fake_heads(f, 9, 10, NODE_YES);
     fake_expect_none(f, MSG_PERMIT);
     answer_adopt(9, NODE_OK);
     expect_permit(true);
+}
+
+/* op-node has followed a rewind to the consensus head, but keeps sealing the block that it had begun before. */
+static void test_a_sequencer_that_seals_a_discarded_block_is_restarted(void **state)
+{
+    (void)state;
+    fake_heads(f, 10, 10, NODE_YES);
+    fake_run_ms(f, 10);
+    fake_conflict(f, 11, true);
+    expect_permit(false);
+    answer_adopt(10, NODE_OK);
+    fake_expect_none(f, MSG_PERMIT);
+    struct fake_sent s = fake_take(f, MSG_NODE_CMD);
+    assert_int_equal(s.body.node_cmd.verb, NODE_CMD_STOP);
+    fake_node_result(f, &s, NODE_OK, NODE_NO);
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    assert_int_equal(fake_take(f, MSG_NODE_CMD).body.node_cmd.verb, NODE_CMD_TAKEOVER);
+    fake_expect_none(f, MSG_TRANSFER);
 }
 
 static void test_an_outdated_report_of_a_conflict(void **state)
@@ -246,6 +266,7 @@ int main(void)
         TL(test_abandoned_blocks_are_restored),
         TL(test_restoring_does_not_wait_for_the_execution_client),
         TL(test_an_earlier_check_does_not_count),
+        TL(test_a_sequencer_that_seals_a_discarded_block_is_restarted),
         TL(test_an_outdated_report_of_a_conflict),
         TL(test_ahead_without_another_voter),
         TL(test_ahead_beside_a_ready_voter),

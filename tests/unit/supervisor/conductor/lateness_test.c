@@ -47,6 +47,7 @@ static void test_a_late_leader_yields_although_all_checks_pass(void **state)
 static void test_an_adoption_is_no_progress(void **state)
 {
     (void)state;
+    f->posted_count = 1;
     for (unsigned i = 0; i < 4; i++) {
         fake_run_ms(f, 500);
         fake_conflict(f, 13, false);

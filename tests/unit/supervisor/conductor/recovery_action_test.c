@@ -156,10 +156,14 @@ static void test_no_client_gets_what_harms_it(void **state)
             for (unsigned i = 0; i < 8; i++) {
                 const struct recovery_action c = recovery_action_choose(&(struct recovery_action_input){
                     .position = p, .leads = i & 1, .sequences = i & 2, .has_new_l1_head = i & 4, .client_kind = kind});
-                assert_int_equal(c.must_reset,
-                                 kind != CLIENT_KONA && (p == POSITION_ON_ORPHANED || p == POSITION_ON_DISCARDED));
+                const bool is_orphaned = p == POSITION_ON_ORPHANED || p == POSITION_ON_DISCARDED;
+                assert_int_equal(c.must_reset, kind != CLIENT_KONA && kind != CLIENT_BASE && is_orphaned);
                 assert_true(c.method != RECOVER_BY_OWN_HEAD_START || (kind != CLIENT_KONA && kind != CLIENT_BASE));
-                assert_true(kind == CLIENT_KONA || (!c.may_rewind && !c.must_stop));
+                assert_true(kind == CLIENT_KONA || !c.may_rewind);
+                if (kind != CLIENT_KONA)
+                    assert_int_equal(c.must_stop, kind == CLIENT_BASE && is_orphaned);
+                if (kind == CLIENT_BASE && is_orphaned)
+                    assert_int_equal(c.method, RECOVER_BY_WAITING);
             }
 }
 
