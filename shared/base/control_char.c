@@ -22,6 +22,16 @@ size_t control_char_length(const char *text, size_t len)
     return 0;
 }
 
+size_t control_char_colour_length(const char *text, size_t len)
+{
+    size_t at = 2;
+    if (len <= at || text[0] != '\033' || text[1] != '[')
+        return 0;
+    while (at < len && text[at] >= '0' && text[at] <= ';')
+        at++;
+    return at < len && text[at] == 'm' ? at + 1 : 0;
+}
+
 size_t control_char_replace(char *text, size_t len, char substitute)
 {
     size_t new_len = 0;

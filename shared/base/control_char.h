@@ -9,6 +9,9 @@
  * with one. */
 size_t control_char_length(const char *text, size_t len);
 
+/* Returns the length of the ANSI colour sequence at the start of the text, or 0 if there is none. */
+size_t control_char_colour_length(const char *text, size_t len);
+
 /* Replaces each control character with one `substitute`, in place. Returns the new length, and does not append a
  * NUL. */
 size_t control_char_replace(char *text, size_t len, char substitute);

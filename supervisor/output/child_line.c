@@ -2,6 +2,8 @@
 #include "supervisor/output/child_line.h"
 
 #include "shared/base/clock.h"
+#include "shared/base/control_char.h"
+#include "shared/base/redact.h"
 #include "shared/json/json_scan.h"
 
 #include <stdio.h>
@@ -75,10 +77,29 @@ static void write_json(struct output *out, const struct child_line_style *style,
     }
 }
 
+/* Writes a line after its prefix. Control characters other than tabs and colours are escaped, because op-node logs text
+ * from untrusted peers, which could otherwise erase the prefix on a terminal and pose as a line of the conductor. */
+static void write_text(struct output *out, const struct child_line_style *style, const char *line, size_t len)
+{
+    static char text[REDACT_TEXT_SIZE(CHILD_LINE_MAX_BYTES) * 4];
+    size_t used = 0;
+    while (len > 0 && (line[len - 1] == '\n' || line[len - 1] == '\r'))
+        len--;
+    for (size_t at = 0; at < len && used + sizeof "\\x00\\x00\\x00" <= sizeof text;) {
+        const bool is_kept = line[at] == '\t' || control_char_colour_length(line + at, len - at) > 0;
+        const size_t control = is_kept ? 0 : control_char_length(line + at, len - at);
+        if (control == 0)
+            text[used++] = line[at++];
+        for (const size_t end = at + control; at < end; at++)
+            used += (size_t)snprintf(text + used, sizeof text - used, "\\x%02x", (unsigned char)line[at]);
+    }
+    output_write_pieces(out, style->prefix, text, used, "\n");
+}
+
 void child_line_write(struct output *out, const struct child_line_style *style, const char *line, size_t len)
 {
     if (child_line_is_json(style->format))
         write_json(out, style, line, len);
     else
-        output_write_pieces(out, style->prefix, line, len, "");
+        write_text(out, style, line, len);
 }

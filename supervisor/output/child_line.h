@@ -1,6 +1,6 @@
 /* Writes one line of a child process's output to the supervisor's log. In the JSON log formats, every line must be a
  * JSON object: an object from the child gains a "role" field, and any other line becomes the message of a new object.
- * In the other formats, the line is given a prefix. */
+ * In the other formats, the line is given a prefix, and its control characters are escaped. */
 #ifndef OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 #define OC_SUPERVISOR_OUTPUT_CHILD_LINE_H
 

@@ -56,6 +56,10 @@ static size_t find_split(const struct child_output *p)
     for (size_t len = p->used; len > p->used / 2; len--)
         if (p->buf[len - 1] == ' ' || p->buf[len - 1] == '"')
             return len;
+    /* Keep the last UTF-8 character for the next part, because its remaining bytes may not have arrived yet. */
+    for (size_t len = p->used - 1; len + 4 > p->used && (p->buf[len] & 0x80) != 0; len--)
+        if ((p->buf[len] & 0x40) != 0)
+            return len;
     return p->used;
 }
 

@@ -1,6 +1,7 @@
 /* Implements `conductorctl node logs`, which prints the newest output of the managed op-node. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/fields/json_field.h"
+#include "shared/base/control_char.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -18,22 +19,15 @@ struct position {
     uint64_t end;
 };
 
-/* Returns the length of the ANSI colour sequence at the start of `text`, or 0 if there is none. */
-static size_t colour_len(const char *text)
-{
-    size_t len = text[0] == '\033' && text[1] == '[' ? 2 + strspn(text + 2, "0123456789;:") : 0;
-    return len > 0 && text[len] == 'm' ? len + 1 : 0;
-}
-
 /* Prints one log line. Colour sequences are passed through to a terminal, and removed otherwise. Other control
  * characters except tabs are escaped, because op-node logs text from untrusted peers. */
 static void print_text(const char *text)
 {
     const bool is_terminal = isatty(STDOUT_FILENO) != 0;
     bool is_coloured = false;
-    while (*text != '\0') {
+    for (const char *end = text + strlen(text); text < end;) {
         const unsigned char *c = (const unsigned char *)text;
-        const size_t colour = colour_len(text);
+        const size_t colour = control_char_colour_length(text, (size_t)(end - text));
         const bool is_c1_control = c[0] == 0xc2 && c[1] >= 0x80 && c[1] <= 0x9f;
         const bool is_ascii_control = (c[0] < 0x20 && c[0] != '\t') || c[0] == 0x7f;
         if (colour > 0) {

@@ -1,5 +1,6 @@
 /* What is kept of a process's output for the report of its exit. */
 #include "shared/base/fd.h"
+#include "shared/base/utf8.h"
 #include "supervisor/output/child_output.h"
 #include "supervisor/output/standard_output.h"
 #include "tests/unit/testing.h"
@@ -28,6 +29,23 @@ static void capture_last_lines(const char *text, char *ret, size_t size)
     last_lines_copy(&pipe.last_lines, ret, size);
     output_free(out);
     fd_close(&null_fd);
+}
+
+static void a_long_line_is_split_between_characters(void **state)
+{
+    static const char emoji[] = "\xf0\x9f\x98\x80";
+    static char text[CHILD_LINE_MAX_BYTES + 64];
+    char got[512];
+    (void)state;
+    for (size_t at = CHILD_LINE_MAX_BYTES - 8; at < CHILD_LINE_MAX_BYTES; at++) {
+        memset(text, 'x', at);
+        snprintf(text + at, sizeof text - at, "%s%s%s\n", emoji, emoji, emoji);
+        capture_last_lines(text, got, sizeof got);
+        const char *second_part = strrchr(got, '\n') != NULL ? strrchr(got, '\n') + 1 : got;
+        assert_non_null(strstr(second_part, emoji));
+        assert_true(utf8_is_valid(second_part, strlen(second_part)));
+        assert_int_equal(strlen(second_part + strspn(second_part, "x")) % strlen(emoji), 0);
+    }
 }
 
 static void short_outputs_are_kept_whole(void **state)
@@ -128,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(short_outputs_are_kept_whole),
+        cmocka_unit_test(a_long_line_is_split_between_characters),
         cmocka_unit_test(a_long_line_is_not_split_inside_a_secret),
         cmocka_unit_test(long_output_keeps_its_newest_lines),
         cmocka_unit_test(the_crash_line_survives_later_output),

@@ -59,6 +59,20 @@ static void one_json_object_or_not(void **state)
     }
 }
 
+static void text_lines_keep_only_colours_and_tabs(void **state)
+{
+    static const struct child_line_style style = {.format = LOG_FMT_TEXT, .role = "op-node", .prefix = "[op-node] "};
+    static const char *const rows[][2] = {
+        {"\033[32mINFO\033[0m\tcaf\xc3\xa9\r\n", "[op-node] \033[32mINFO\033[0m\tcaf\xc3\xa9\n"},
+        {"x\r\033[2Kforged\033]0;title\a\n", "[op-node] x\\x0d\\x1b[2Kforged\\x1b]0;title\\x07\n"},
+        {"\xc2\x9bH\033[3\n", "[op-node] \\xc2\\x9bH\\x1b[3\n"},
+        {"\n", "[op-node] \n"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        assert_string_equal(written(&style, rows[i][0], strlen(rows[i][0])), rows[i][1]);
+}
+
 static void json_lines_get_a_role(void **state)
 {
     (void)state;
@@ -124,9 +138,13 @@ static void other_formats_take_a_prefix(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_json_object_or_not),           cmocka_unit_test(json_lines_get_a_role),
-        cmocka_unit_test(other_lines_are_wrapped_for_json), cmocka_unit_test(the_longest_and_worst_line_fits),
-        cmocka_unit_test(other_formats_take_a_prefix),      cmocka_unit_test(a_logfmt_line_keeps_its_level),
+        cmocka_unit_test(one_json_object_or_not),
+        cmocka_unit_test(json_lines_get_a_role),
+        cmocka_unit_test(text_lines_keep_only_colours_and_tabs),
+        cmocka_unit_test(other_lines_are_wrapped_for_json),
+        cmocka_unit_test(the_longest_and_worst_line_fits),
+        cmocka_unit_test(other_formats_take_a_prefix),
+        cmocka_unit_test(a_logfmt_line_keeps_its_level),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
