@@ -2,13 +2,14 @@
 from __future__ import annotations
 
 import dataclasses
+import ipaddress
 import json
 import os
 import pathlib
 import re
 from typing import Any
 
-from deploying.syntax import Failure, read_lines, split_entry
+from deploying.syntax import Failure, find_mistake, read_lines, split_entry
 
 # The installer's answers, and the flag that each of them sets.
 ANSWERS = {"NODE_COMMAND": "node.command", "NODE_RPC": "node.rpc", "EXECUTION_RPC": "execution.rpc", "L1_RPC": "l1.rpc",
@@ -120,6 +121,8 @@ def read_sections(path: pathlib.Path) -> list[Host]:
                 raise Failure(f"{where}: {heading[1]} is listed twice")
             sections.append(Host(heading[1]))
         elif not name:
+            if mistake := find_mistake(line.partition("=")[0].strip()):
+                raise Failure(f"{where} {mistake}")
             raise Failure(f"{where} is neither [NAME] nor NAME=VALUE with an upper-case NAME. "
                           "Does the line before it lack a backslash?")
         elif name == "SET":
@@ -158,6 +161,32 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
                 host.warnings.add(f"{name} contradicts SET={flag}, which takes precedence: remove one of them")
 
 
+def find_mistake_in_address(address: str) -> str:
+    host, _, port = address.rpartition(":")
+    if not 0 < int(port) < 65536:
+        return "has a port that is not from 1 to 65535"
+    try:
+        if re.fullmatch(r"[\d.]+|.*[:\[\]].*", host):
+            ipaddress.ip_address(host[1:-1] if host.startswith("[") else host)
+    except ValueError:
+        return "has an invalid IP address, or a stray colon"
+    return ""
+
+
+def check_values(host: Host, path: pathlib.Path) -> None:
+    """Checks the values that deploy itself uses. Only warns of those that earlier releases accepted."""
+    address = host.values.get("ADDRESS", "")
+    if not re.fullmatch(r"[\w.:\[\]][\w.:\[\]-]*", address):
+        mistake = find_mistake(address) or ("has a scheme, a path or a user" if re.search("[/@]", address) else "")
+        cause = f"Its ADDRESS {mistake}" if mistake else "A comment needs a space before its #"
+        raise Failure(f"{host.name} needs a line ADDRESS=HOST or ADDRESS=HOST:PORT in {path}. {cause}")
+    if mistake := find_mistake_in_address(host.address):
+        host.warnings.add(f"ADDRESS {mistake}")
+    for name in ("SSH", "KEYS"):  # A missing KEYS directory is created, with new keys.
+        if mistake := find_mistake(host.values.get(name, "")):
+            host.warnings.add(f"{name} {mistake}")
+
+
 def read_hosts(path: pathlib.Path) -> list[Host]:
     common, *sections = read_sections(path)
     if not sections:
@@ -168,9 +197,7 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
                     variables={**common.variables, **own.variables})
         if host.values.get("NODE_ENV_FILE"):
             host.env_files = common.env_files + own.env_files
-        if not re.fullmatch(r"[\w.:\[\]][\w.:\[\]-]*", host.values.get("ADDRESS", "")):
-            raise Failure(f"{host.name} needs a line ADDRESS=HOST or ADDRESS=HOST:PORT in {path}. "
-                          "A comment needs a space before its #")
+        check_values(host, path)
         if any(other.address == host.address for other in hosts):
             raise Failure(f"two hosts have the address {host.address}")
         check_contradictions(host, common, own)

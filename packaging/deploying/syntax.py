@@ -12,9 +12,24 @@ HOOK = r"SET\s*=\s*hook\."  # A hook is a shell command.
 OWN_ENTRY = (r"(SET|ID|ADDRESS|SSH|SSH_OPTIONS|ROLE|KEYS|MEMBERS|JOIN|BOOTSTRAP|NODE_COMMAND|NODE_ENV_FILE|"
              r"(NODE|EXECUTION|L1)_RPC|RPC_PORT|CONSENSUS_(ADDR|PORT)|MIN_PEER_COUNT)[ \t]*=|\[[^ ]*\]([ \t]|$)")
 
+# The installer and op-conductor --check find these mistakes in the values that reach a host.
+MISTAKES = (
+    ("[\x00-\x08\n-\x1f\xa0\u2000-\u200f\ufeff]",
+     "has an invisible character, such as a carriage return or a no-break space: type it again"),
+    ("[\u2010-\u2015\u2018-\u201f]", "has a typographic quote or dash: replace it with ASCII"),
+    (r"\$[A-Za-z_{(]", "has a shell variable or command, which is not expanded here: write its value instead"),
+    (r"<[A-Za-z0-9_. -]+>|\{\{", "seems to have a placeholder: replace it with the real value"),
+    (r"""^[ \t"']|[ \t"']$""", "begins or ends with a quote or whitespace: remove it"),
+)
+
 
 class Failure(Exception):
     pass
+
+
+def find_mistake(value: str) -> str:
+    """Returns the rest of a sentence about what typing or pasting has probably done to the value, or ""."""
+    return next((mistake for pattern, mistake in MISTAKES if re.search(pattern, value)), "")
 
 
 def strip_comment(line: str) -> tuple[str, bool]:
@@ -39,9 +54,10 @@ def read_lines(path: pathlib.Path) -> list[tuple[str, str]]:
     try:
         text = path.read_text(encoding="utf-8-sig")
     except UnicodeError:
-        raise Failure(f"{path} is not UTF-8") from None
+        raise Failure(f"{path} is not UTF-8: save it in that encoding") from None
     except OSError as e:
-        raise Failure(f"cannot read {path}: {e.strerror}") from None
+        mistake = find_mistake(str(path))
+        raise Failure(f"cannot read {path}: {e.strerror}{mistake and '. The path ' + mistake}") from None
     lines, held, where = [], "", ""
     for number, line in enumerate([*text.split("\n"), ""], 1):
         if line.lstrip().startswith("#" if re.match(HOOK, held) else ("#", ";")):

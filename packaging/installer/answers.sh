@@ -56,11 +56,44 @@ logical_lines() {
             print first, line
         }
         NR == 1 { sub(/^\357\273\277/, "") }
+        NR == 1 && /^(\377\376|\376\377)/ { first = 1; refuse("is UTF-16: save the file as UTF-8") }
+        /\r[^\r]/ && !has_warned++ {
+            print "install: warning: in line " NR " of " ENVIRON["TITLE"] ", a carriage return (CR) alone does not end " \
+                "the line: save the file with LF or CRLF line ends" | "cat >&2"
+            close("cat >&2")
+        }
         /^[ \t]*#/ || (/^[ \t]*;/ && !is_hook(held)) { next }
         held == "" { first = NR }
         held != "" && is_next_entry($0) { refuse("continues into line " NR ": remove the last backslash, or indent that line") }
         { take(held $0) }
         END { take(held) }'
+}
+# find_mistake VALUE: prints what typing or pasting has probably done to a value, or nothing. op-conductor --check does
+# this for the settings (shared/base/typing_mistakes.c), so this serves only the values that never get that far. It
+# agrees with deploying/syntax.py.
+find_mistake() {
+    VALUE=$1 LC_ALL=C awk 'BEGIN {
+        v = ENVIRON["VALUE"]
+        if (v ~ /[\001-\010\012-\037]|\302\240|\342\200[\200-\217]|\357\273\277/)
+            print "has an invisible character, such as a carriage return or a no-break space: type it again"
+        else if (v ~ /\342\200[\220-\225\230-\237]/) print "has a typographic quote or dash: replace it with ASCII"
+        else if (v ~ /^~/) print "begins with ~, which is not expanded here: write the full path"
+        else if (v ~ /\$[A-Za-z_{(]/) print "has a shell variable or command, which is not expanded here: write its value instead"
+        else if (v ~ /<[A-Za-z0-9_. -]+>|[{][{]/) print "seems to have a placeholder: replace it with the real value"
+        else if (v ~ /^[ \t"\047]|[ \t"\047]$/) print "begins or ends with a quote or whitespace: remove it"
+    }'
+}
+warn_of_path() { # warn_of_path OPTION PATH
+    [ -z "$2" ] || [ -e "$2" ] || { cause=$(find_mistake "$2") && [ -z "$cause" ]; } || say "warning: $1 $cause"
+}
+refuse_value() { # refuse_value VALUE MESSAGE
+    cause=$(find_mistake "$1")
+    die "$2${cause:+. It $cause}"
+}
+lower_case() { printf '%s' "$1" | tr '[:upper:]' '[:lower:]'; }
+lower_scheme() { # lower_scheme NAME: changes the variable, if it holds a URL
+    eval "value=\$$1"
+    case ${value%%://*} in "$value"|*[!A-Za-z]*) ;; *) eval "$1=$(lower_case "${value%%://*}")://\${value#*://}" ;; esac
 }
 # Sets $name and $value. The name is empty unless the line is NAME=VALUE.
 split_entry() {
@@ -71,12 +104,14 @@ split_entry() {
 }
 add_node_variable() { # add_node_variable NAME VALUE
     case $1=$2 in
-        *_NODE_P2P_SEQUENCER_KEY=?*) printf '%s\n' "$2" | grep -Eqx '(0x)?[0-9a-fA-F]{64}' || die "$1 must be 64 hex digits" ;;
+        *_NODE_P2P_SEQUENCER_KEY=?*) printf '%s\n' "$2" | grep -Eqx '(0x)?[0-9a-fA-F]{64}' || refuse_value "$2" "$1 must be 64 hex digits" ;;
     esac
     node_variables=$node_variables$1=$2$NEWLINE
 }
 read_node_env_file() {
-    if [ ! -r "$NODE_ENV_FILE" ] || [ -d "$NODE_ENV_FILE" ]; then die "--node-env-file $(shown "$NODE_ENV_FILE") cannot be read"; fi
+    if [ ! -r "$NODE_ENV_FILE" ] || [ -d "$NODE_ENV_FILE" ]; then
+        refuse_value "$NODE_ENV_FILE" "--node-env-file $(shown "$NODE_ENV_FILE") cannot be read"
+    fi
     case $(stat -Lc %A "$NODE_ENV_FILE") in
         -??????r??) say "warning: every user can read the secrets in $NODE_ENV_FILE: run chmod 600 $NODE_ENV_FILE" ;;
     esac
@@ -91,7 +126,7 @@ read_node_env_file() {
 add_setting() {
     ! is_node_variable "${1%%=*}" || die "${1%%=*} is not a flag of op-conductor: put it in the file of --node-env-file (NODE_ENV_FILE)"
     case ${1%%=*} in
-        "$1"|''|[!a-z]*|*[!a-z0-9.-]*) die "write --set as FLAG=VALUE, for example --set metrics.enabled=true" ;;
+        "$1"|''|[!a-z]*|*[!a-z0-9.-]*) refuse_value "${1%%=*}" "write --set as FLAG=VALUE, for example --set metrics.enabled=true" ;;
     esac
     setting=$1
     case $setting in *"$NEWLINE"*) setting=$(printf '%s\n' "$setting" | tidy) ;; esac
@@ -109,8 +144,10 @@ read_answers() {
         split_entry "$line"
         if is_node_variable "$name"; then add_node_variable "$name" "$value"; continue; fi
         case $name in
-            BOOTSTRAP) case $value in
-                true) set_mode bootstrap ;; false) ;; *) die "the answer BOOTSTRAP=$value must be true or false" ;;
+            BOOTSTRAP) case $(lower_case "$value") in
+                true) set_mode bootstrap ;;
+                false) ;;
+                *) refuse_value "$value" "the answer BOOTSTRAP must be true or false" ;;
             esac ;;
             JOIN) set_mode join; join=$value ;;
             SET) add_setting "$value" ;;
@@ -118,7 +155,8 @@ read_answers() {
                 # A flag on the command line wins, wherever it stands.
                 eval "[ -n \"\$$name\" ] || $name=\$value" ;;
             export\ *) die "line $number of the answers begins with \"export\": remove this word" ;;
-            ''|*[!A-Z_]*) die "line $number of the answers is not NAME=VALUE. Does the line before it lack a backslash?" ;;
+            ''|*[!A-Z_]*) refuse_value "$name" \
+                "line $number of the answers is not NAME=VALUE with an upper-case NAME, or the line before it lacks a backslash" ;;
             *) die "unknown name '$name' in line $number of the answers (see --help)" ;;
         esac
     done < "$work/answers"
@@ -187,18 +225,19 @@ read_arguments() {
             --yes) yes=1 ;;
             -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a space (see --help)" ;;
             -*) die "unknown option '${1%%[[:space:]]*}' (see --help)" ;;
-            *) die "a word belongs to no option. Put a value that has spaces into quotes (see --help)" ;;
+            *) refuse_value "$1" "a word belongs to no option. Put a value that has spaces into quotes (see --help)" ;;
         esac
         shift
     done
     check_options_agree
     if [ -n "$answers" ]; then
-        if [ ! -r "$answers" ] || [ -d "$answers" ]; then die "--answers $answers cannot be read"; fi
+        if [ ! -r "$answers" ] || [ -d "$answers" ]; then refuse_value "$answers" "--answers $answers cannot be read"; fi
         read_answers < "$answers"
     fi
     [ -z "$NODE_ENV_FILE" ] || read_node_env_file
     [ -z "$MEMBERS" ] || set_mode members
     [ -z "$KEYS" ] || [ -n "$MEMBERS" ] || die "--keys needs --members"
+    warn_of_path --keys "$KEYS" # A missing directory is created, with new keys.
     if [ "$join" = - ]; then
         read_invitation
         # What is left to ask, the terminal answers.
@@ -208,6 +247,6 @@ read_arguments() {
     fi
     case $wait_s in ''|0?*|*[!0-9]*) die "--wait $wait_s is not a number of seconds" ;; esac
     [ -z "$deb" ] || [ -z "$rpm" ] || die "--deb and --rpm cannot be combined"
-    [ -z "$deb" ] || [ -r "$deb" ] || die "--deb $deb cannot be read"
-    [ -z "$rpm" ] || [ -r "$rpm" ] || die "--rpm $rpm cannot be read"
+    [ -z "$deb" ] || [ -r "$deb" ] || refuse_value "$deb" "--deb $deb cannot be read"
+    [ -z "$rpm" ] || [ -r "$rpm" ] || refuse_value "$rpm" "--rpm $rpm cannot be read"
 }

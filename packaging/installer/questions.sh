@@ -66,7 +66,7 @@ find_own_entry() {
     case $entry in
         \[*\]:*) everywhere=:: ;;
         ?*:?*) everywhere=0.0.0.0 ;;
-        *) die "--members has no entry $ID=HOST:PORT for this machine. If it has another name there, give --id" ;;
+        *) refuse_value "$ID$MEMBERS" "--members has no entry $ID=HOST:PORT for this machine. If it has another name there, give --id" ;;
     esac
     # The listed address may be a translated one, or a name that /etc/hosts maps to loopback.
     CONSENSUS_ADDR=${CONSENSUS_ADDR:-$everywhere} CONSENSUS_PORT=${CONSENSUS_PORT:-${entry##*:}}
@@ -112,22 +112,27 @@ wanted() { # wanted FLAG: its value after this run
     if is_given "$1"; then printf '%s' "$settings" | sed -n "s/^$1=//p" | tail -n 1; else configured "$(env_name "$1")"; fi
 }
 check_port() {
-    case $2 in *[!0-9]*|''|0*|??????*) die "--$1 $2 is not a port (1 to 65535)" ;; esac
+    case $2 in *[!0-9]*|''|0*|??????*) refuse_value "$2" "--$1 $2 is not a port (1 to 65535)" ;; esac
     [ "$2" -le 65535 ] || die "--$1 $2 is not a port (1 to 65535)"
 }
 check_endpoint() {
-    case $2 in http://?*|https://?*|ws://?*|wss://?*|[./]*|*.ipc) ;; *) die "--$1 is not a URL, nor the path of an IPC socket" ;; esac
+    case $2 in http://?*|https://?*|ws://?*|wss://?*|[./]*|*.ipc) ;; *) refuse_value "$2" "--$1 is not a URL, nor the path of an IPC socket" ;; esac
 }
 # op-conductor --check has the last word. These come first, because a checkout takes minutes to build.
 check_answers() {
-    case $ID in *[@/[:space:]]*) die "--id '$ID': a name must not contain '@', '/' or a space" ;; esac
-    case $CONSENSUS_ADDR in */*|*' '*|\[*) die "--consensus-addr $CONSENSUS_ADDR is not a host name or an IP address" ;; esac
+    for name in NODE_RPC EXECUTION_RPC L1_RPC join; do lower_scheme $name; done
+    case $ID in *[@/[:space:]]*) refuse_value "$ID" "--id '$ID': a name must not contain '@', '/' or a space" ;; esac
+    case $CONSENSUS_ADDR in */*|*' '*|\[*)
+        refuse_value "$CONSENSUS_ADDR" "--consensus-addr $CONSENSUS_ADDR is not a host name or an IP address, without scheme and brackets" ;;
+    esac
     check_port consensus-port "$CONSENSUS_PORT"
     check_port rpc-port "$RPC_PORT"
     check_endpoint node-rpc "$NODE_RPC"
     check_endpoint execution-rpc "$EXECUTION_RPC"
-    case $L1_RPC in ''|none|http://?*|https://?*|ws://?*|wss://?*) ;; *) die "--l1-rpc is not an HTTP(S) or WebSocket URL, or none" ;; esac
-    case $MIN_PEER_COUNT in *[!0-9]*) die "--min-peer-count $MIN_PEER_COUNT is not a number" ;; esac
+    case $L1_RPC in ''|none|http://?*|https://?*|ws://?*|wss://?*) ;; *)
+        refuse_value "$L1_RPC" "--l1-rpc is not an HTTP(S) or WebSocket URL, or none" ;;
+    esac
+    case $MIN_PEER_COUNT in *[!0-9]*) refuse_value "$MIN_PEER_COUNT" "--min-peer-count $MIN_PEER_COUNT is not a number" ;; esac
     case $NODE_COMMAND in
         /home/*|/root/*|/tmp/*) die "--node-command: the service cannot read /home, /root and /tmp; install op-node in /usr/local/bin" ;;
     esac
@@ -137,6 +142,8 @@ check_answers() {
     case $NODE_COMMAND in
         *-p2p.sequencer.key[\ =]*) say "warning: every user can read --p2p.sequencer.key on op-node's command line. Remove it, and put OP_NODE_P2P_SEQUENCER_KEY in the file of --node-env-file (NODE_ENV_FILE)" ;;
     esac
+    warn_of_path --join "${join##*@}" # A member does not use the address, so even a wrong one is no error here.
+    join=${join%/}
     case $join in
         ''|https://*|http://*:*) ;;
         [!h]*@*/*) die "--join: give a file, HOST, HOST:PORT, or a URL that begins with http" ;;

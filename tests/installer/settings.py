@@ -125,6 +125,16 @@ def forms(scratch):
         assert '\nOP_CONDUCTOR_NODE_COMMAND="true --a   --b"\n' in FILE.read_text(), flags
     answers.write_text(f"NODE_COMMAND=true\n  --p2p.sequencer.key={KEY}\n")
     refused("line 2 of the answers", "--answers", answers)
+    for data, cause in ((b"RPC_PORT=8547\rL1_RPC=none\r", "carriage return"), ("ID=a".encode("utf-16"), "UTF-16"),
+                        ("NODE_RPC=\u201chttp://127.0.0.1\u201d".encode(), "typographic"),
+                        (b"NODE_ENV_FILE=~/env", "not expanded")):
+        answers.write_bytes(data)
+        refused(cause, "--answers", answers)
+    answers.write_text("BOOTSTRAP=TRUE\nNODE_RPC=HTTP://127.0.0.1:1\nEXECUTION_RPC=http://127.0.0.1:2/$KEY\n")
+    said = install("--dry-run", "--answers", answers)
+    assert "RAFT_BOOTSTRAP=true" in said and "NODE_RPC=http://127.0.0.1:1\n" in said, said
+    assert "has a shell variable" in said, said
+    assert "--keys begins with ~" in install("--dry-run", "--members", "a=127.0.0.1:50050", "--keys", "~/keys")
 
 
 def node_variables(file):

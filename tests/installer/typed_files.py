@@ -7,7 +7,7 @@ import tempfile
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 sys.path.insert(0, str(PACKAGING))
 from deploying.hosts import read_env_files, read_hosts  # noqa: E402
-from deploying.syntax import Failure, join_entry, read_lines, split_entry  # noqa: E402
+from deploying.syntax import Failure, find_mistake, join_entry, read_lines, split_entry  # noqa: E402
 
 READ = """. "$0"; logical_lines file | while read -r _ line; do split_entry "$line"; printf '%s\\n' "$value"; done"""
 VALUES = (
@@ -69,7 +69,35 @@ def check_template(path):
             assert ("sequencer key" in str(host.warnings)) == (host.role != "witness")
 
 
+def check_mistakes(path):
+    """deploy and the installer give the same cause, and neither expands a value."""
+    for value, word in (("$HOME/keys", "shell"), ("<host>", "placeholder"), ("{{ a }}", "placeholder"), ('"a', "quote"),
+                        ("\u201ca\u201d", "typographic"), ("a\u2013b", "typographic"), ("a\u00a0", "invisible"),
+                        ("a\r", "invisible"), ("k\u00e9y's/a b", "")):
+        command = ["sh", "-euc", '. "$0"; find_mistake "$1"', PACKAGING / "installer/answers.sh", value]
+        said = subprocess.run(command, text=True, stdout=subprocess.PIPE, timeout=60).stdout.strip()
+        assert said == find_mistake(value) and word in said and bool(said) == bool(word), (value, said)
+    assert "carriage return (CR)" in read_as_both(path, "# answers\rID=a\r")[1]
+    for lines, warning in (("ADDRESS=[fd00::1]:1", ""), ("ADDRESS=fd00::1", ""), ("ADDRESS=a.example:1", ""),
+                           ("ADDRESS=a:70000", "port"), ("ADDRESS=10.0.0.256", "invalid IP"),
+                           ("ADDRESS=10.0.0.1:", "stray colon"), ("ADDRESS=a\nSSH=$USER@a", "SSH has")):
+        path.write_text(f"[a]\n{lines}\n")
+        warnings = read_hosts(path)[0].warnings
+        assert bool(warnings) == bool(warning) and warning in str(warnings), (lines, warnings)
+    path.write_text("KEYS=$HOME/keys\n[a]\nADDRESS=a\n")
+    host, = read_hosts(path)
+    assert host.values["KEYS"] == "$HOME/keys" and "KEYS has a shell variable" in str(host.warnings)
+    for line, cause in (("ADDRESS=http://a", "scheme"), ("ADDRESS=\u201ca\u201d", "typographic"),
+                        ("\u200bADDRESS=a", "invisible")):
+        path.write_bytes(f"[a]\n{line}\n".encode())
+        try:
+            raise AssertionError(read_hosts(path))
+        except Failure as e:
+            assert cause in str(e), e
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch:
         check_lines(pathlib.Path(scratch, "file"))
         check_template(pathlib.Path(scratch, "cluster.ini"))
+        check_mistakes(pathlib.Path(scratch, "cluster.ini"))
