@@ -35,10 +35,10 @@ static int run(struct options *opts, const struct config_file *config, const str
         return EXIT_SUCCESS;
     case OPTIONS_RUN:
         options_log_warnings(opts);
-        if (opts->mistake != NULL)
-            LOG_WARN("A setting looks like a mistake", LOG_S("flag", opts->mistaken_flag), LOG_S("it", opts->mistake));
+        options_log_mistakes(opts, "");
         return runtime_run(opts, config, out);
     default:
+        options_log_mistakes(opts, report->error);
         LOG_CRIT("Application failed", LOG_S("message", report->error));
         return EXIT_FAILURE;
     }

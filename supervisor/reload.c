@@ -84,6 +84,7 @@ static int read_everything(struct runtime *rt, char *error, size_t error_size)
     int rc = config_file_read_again(r->config, &reading, &wanted, error, error_size);
     if (rc < 0)
         goto out;
+    options_log_mistakes(&wanted, "");
     changes_decide(rt->opts, &wanted, &r->next, &changes);
     r->next_tls = rt->workers.rpc_tls;
     /* CHANGE_AT_RESTART means that the new settings turn TLS off. The certificate files are not read then, because the
@@ -103,6 +104,7 @@ out:
 static int read_certificates(struct runtime *rt, char *error, size_t error_size)
 {
     struct reload *r = &rt->reload;
+    options_check_pem_files_again(rt->opts);
     r->next = *rt->opts;
     snprintf(r->summary, sizeof r->summary, "changed: the certificate files of the RPC port");
     return certificate_files_read_rpc(rt->opts, &r->next_tls, error, error_size);

@@ -144,8 +144,10 @@ static void send_certificates(struct runtime *rt, uint64_t now_ns)
     if (rt->children[CHILD_CONSENSUS].state != LIFE_RUNNING)
         return;
     int fd = certificate_files_poll(&rt->certificates, now_ns);
-    if (fd >= 0)
-        (void)worker_channel_send(consensus, MSG_CERTIFICATES, 0, &empty, fd);
+    if (fd < 0)
+        return;
+    options_check_pem_files_again(rt->opts);
+    (void)worker_channel_send(consensus, MSG_CERTIFICATES, 0, &empty, fd);
     fd_close(&fd);
 }
 

@@ -4,6 +4,7 @@
 #include "consensus/entries/configuration.h"
 #include "consensus/entries/identity.h"
 #include "consensus/offline/backup.h"
+#include "shared/base/prompt.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -76,16 +77,6 @@ static void print_storage(const struct force *f)
                f->members.members[i].role == MEMBER_VOTER ? "" : " (non-voter)");
 }
 
-static bool ask(const char *question, const char *expected)
-{
-    char line[SERVER_ID_SIZE + 8];
-    fprintf(stderr, "%s ", question);
-    if (fgets(line, sizeof line, stdin) == NULL)
-        return false;
-    line[strcspn(line, "\n")] = '\0';
-    return strcmp(line, expected) == 0;
-}
-
 static bool ask_confirmation(const struct force *f)
 {
     fprintf(stderr,
@@ -96,8 +87,8 @@ static bool ask_confirmation(const struct force *f)
         fprintf(stderr, "Cannot ask for confirmation without a terminal: add --yes to confirm.\n");
         return false;
     }
-    if (ask("Are all other members permanently lost or stopped? (yes/no)", "yes") &&
-        ask("Type the name of this server to confirm:", f->identity->name))
+    if (prompt_for_yes("Are all other members permanently lost or stopped? (yes/no)") &&
+        prompt_for_word("Type the name of this server to confirm:", f->identity->name))
         return true;
     fprintf(stderr, "Nothing was done.\n");
     return false;

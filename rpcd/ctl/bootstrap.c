@@ -1,4 +1,5 @@
 /* conductorctl bootstrap: forms a cluster from a list of running conductors. */
+#include "rpcd/ctl/arguments.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "shared/base/clock.h"
 #include "shared/base/redact.h"
@@ -50,9 +51,11 @@ static bool parse_member(const char *word, struct member *ret)
     ret->rpc[0] = '\0';
     if (at == NULL)
         return true;
-    bool has_scheme = strstr(at, "://") != NULL || at[1] == '/';
-    return at[1] != '\0' &&
-           snprintf(ret->rpc, sizeof ret->rpc, "%s%s", has_scheme ? "" : "http://", at + 1) < (int)sizeof ret->rpc;
+    char buffer[CTL_RPC_SIZE];
+    const char *rpc = arguments_read_rpc(at + 1, buffer);
+    bool has_scheme = strstr(rpc, "://") != NULL || rpc[0] == '/';
+    return rpc[0] != '\0' &&
+           snprintf(ret->rpc, sizeof ret->rpc, "%s%s", has_scheme ? "" : "http://", rpc) < (int)sizeof ret->rpc;
 }
 
 static int parse_list(struct bootstrap *b)

@@ -204,10 +204,22 @@ static void read_answer(struct call *c, const struct outbound_reply *reply)
     cJSON_Delete(root);
 }
 
+/* Without this warning, a CA that was skipped would go unnoticed until the server gets a certificate from it. */
+static void warn_once_of_trust(const char *problem)
+{
+    static bool has_warned;
+    if (problem == NULL || has_warned)
+        return;
+    has_warned = true;
+    fprintf(stderr, "conductorctl: warning: %s\n", problem);
+}
+
 static void on_reply(void *ctx, struct outbound_reply *reply)
 {
     struct pending_call *t = ctx;
     char authorization[256];
+    if (reply->rc >= 0)
+        warn_once_of_trust(t->trust_problem);
     /* During a rotation of the JWT secret, the conductor may know only one of the two secrets, so retry with the next
      * one. */
     if (reply->status == 401 && authorize(t->call, ++t->secret, authorization, sizeof authorization))

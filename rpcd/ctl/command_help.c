@@ -57,14 +57,17 @@ static void print_general_help(FILE *out)
         out, "Connection",
         "Without `--rpc`, conductorctl uses `$CONDUCTORCTL_RPC`. If that is not set, it uses the admin socket "
         "(`$OP_CONDUCTOR_RPC_ADMIN_SOCKET` or `" CTL_ADMIN_SOCKET
-        "`) if you have access to it, and otherwise `127.0.0.1` with the port `$OP_CONDUCTOR_RPC_PORT` or 8545.\n\n"
+        "`) if you have access to it, and otherwise `127.0.0.1` with the port `$OP_CONDUCTOR_RPC_PORT` or 8545. "
+        "A relative socket path must begin with `.` or end in `.sock`.\n\n"
         "You can connect to any member. It forwards commands to the leader, or to the members that `--node` or `--all` "
         "selects.");
     print_section(
         out, "Input and output",
         "Disruptive commands such as `halt` and `remove` describe their impact and ask for confirmation, twice if "
         "they can discard committed blocks. Arguments after `--` are never treated as options. Control "
-        "characters in text from other machines are replaced or escaped.");
+        "characters in text from other machines are replaced or escaped.\n\n"
+        "An argument that looks like a mistake, such as an unexpanded `$NAME` or one with stray quotes, is used "
+        "literally and causes a warning. If the command then fails, it exits with 2.");
     print_section(out, "Exit codes",
                   "0  success\n"
                   "1  the command was rejected, failed, or did not succeed on all members\n"

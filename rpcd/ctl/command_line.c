@@ -1,12 +1,16 @@
 /* Parses conductorctl's command line into a request. */
+#include "rpcd/ctl/arguments.h"
 #include "rpcd/ctl/command_lookup.h"
 #include "rpcd/ctl/option_table.h"
 #include "shared/base/redact.h"
+#include "shared/base/typing_mistakes.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define UINT64_MAX_TEXT "18446744073709551615"
 
 /* The command line, split into options and other words. */
 struct arguments {
@@ -34,6 +38,19 @@ static bool is_number(const char *text)
     return len > 0 && len <= 20 && strspn(text, "0123456789") == len;
 }
 
+/* JSON allows no leading zeros. */
+static const char *skip_zeros(const char *number)
+{
+    while (number[0] == '0' && number[1] != '\0')
+        number++;
+    return number;
+}
+
+static bool fits_64_bits(const char *number)
+{
+    return strlen(number) < strlen(UINT64_MAX_TEXT) || strcmp(number, UINT64_MAX_TEXT) <= 0;
+}
+
 /* Appends `word` to the JSON-RPC params as a string, boolean or unsigned number, for `type` 's', 'b' or 'u'. Returns
  * false if `word` is not a valid value of that type. */
 static bool add_param(cJSON *params, char type, const char *word)
@@ -45,8 +62,8 @@ static bool add_param(cJSON *params, char type, const char *word)
         item = cJSON_CreateTrue();
     else if (type == 'b' && strcmp(word, "false") == 0)
         item = cJSON_CreateFalse();
-    else if (type == 'u' && is_number(word))
-        item = cJSON_CreateRaw(word);
+    else if (type == 'u' && is_number(word) && fits_64_bits(word))
+        item = cJSON_CreateRaw(skip_zeros(word));
     return item != NULL && cJSON_AddItemToArray(params, item);
 }
 
@@ -103,7 +120,7 @@ static int fail_unknown(char *const *words, unsigned count, struct ctl_request *
     return fail(ret, "unknown command '%s': did you mean %s?", typed, similar);
 }
 
-static int parse_command(char *const *words, unsigned count, struct ctl_request *ret)
+static int parse_command(char *const *words, unsigned count, const struct command **ret_form, struct ctl_request *ret)
 {
     const struct command *named = command_find(words, count);
     if (named == NULL)
@@ -116,6 +133,7 @@ static int parse_command(char *const *words, unsigned count, struct ctl_request 
             return fail(ret, "usage: conductorctl %s%s%s", c->name, c->args[0] != '\0' ? " " : "", c->args);
         c = next;
     }
+    *ret_form = c;
     ret->command = c->name;
     ret->word_count = count - skip;
     memcpy(ret->words, words + skip, (count - skip) * sizeof *words);
@@ -145,8 +163,9 @@ static int parse_help(char *const *words, unsigned count, struct ctl_request *re
 
 static bool is_valid_value(const struct ctl_option *o, const char *value)
 {
+    /* A longer time only means "forever", but rpcd would reject such a sequence number. */
     if (!o->is_text)
-        return is_number(value);
+        return is_number(value) && (o->field != offsetof(struct ctl_request, since) || fits_64_bits(value));
     /* Only --reason may be empty, so that a script with an unset reason can still halt the chain. */
     return *value != '\0' || o->field == offsetof(struct ctl_request, reason);
 }
@@ -179,6 +198,8 @@ static const struct ctl_option *parse_option(char **argv, int argc, int *i, stru
         (void)fail(req, "%s needs a %s: %s %s", o->name, o->is_text ? "value" : "number", o->name, o->value);
         return NULL;
     }
+    if (!o->is_text)
+        value = skip_zeros(value);
     memcpy(field, &value, sizeof value);
     return o;
 }
@@ -238,7 +259,8 @@ static int parse_arguments(const struct arguments *args, struct ctl_request *ret
         return CTL_OK;
     if (args->count == 0)
         return fail(ret, "no command given");
-    if (parse_command(args->words, args->count, ret) != CTL_OK)
+    const struct command *form = NULL;
+    if (parse_command(args->words, args->count, &form, ret) != CTL_OK)
         return CTL_USAGE;
     for (size_t i = 0; i < option_count; i++) {
         char commands[256];
@@ -247,7 +269,22 @@ static int parse_arguments(const struct arguments *args, struct ctl_request *ret
         option_list_commands(option_table[i].name, commands, sizeof commands);
         return fail(ret, "%s works only with: %s", option_table[i].name, commands);
     }
-    return check_combination(ret);
+    return check_combination(ret) == CTL_OK ? arguments_check(form, ret) : CTL_USAGE;
+}
+
+/* Adds a mistake in any argument to a usage error, because an option with a Unicode dash, or a command with a carriage
+ * return, looks right in the error's text. */
+static void add_likely_cause(int argc, char **argv, struct ctl_request *req)
+{
+    const size_t len = strlen(req->error);
+    for (int i = 1; i < argc; i++) {
+        const char *mistake = typing_find_mistake(TYPED_TEXT, argv[i]);
+        if (mistake == NULL)
+            continue;
+        if (strstr(req->error, mistake) == NULL)
+            snprintf(req->error + len, sizeof req->error - len, "; argument %d %s", i, mistake);
+        return;
+    }
 }
 
 static void point_to_help(const struct arguments *args, struct ctl_request *req)
@@ -266,10 +303,10 @@ int ctl_parse(int argc, char **argv, const char *rpc_default, struct ctl_request
     ret->is_rpc_given = ret->rpc != NULL;
     if (ret->rpc == NULL)
         ret->rpc = rpc_default;
-    if (strncmp(ret->rpc, "unix:", 5) == 0)
-        ret->rpc += 5;
     const int code = parse_arguments(&args, ret);
-    if (code != CTL_OK)
+    if (code != CTL_OK) {
+        add_likely_cause(argc, argv, ret);
         point_to_help(&args, ret);
+    }
     return code;
 }

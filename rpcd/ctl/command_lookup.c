@@ -1,5 +1,6 @@
 #include "rpcd/ctl/command_lookup.h"
 
+#include <ctype.h>
 #include <string.h>
 
 bool command_is_in_group(const struct command *c, const char *group)
@@ -36,9 +37,7 @@ const struct command *command_next_form(const struct command *c)
     return c + 1 < command_table + command_count && strcmp(c[1].name, c->name) == 0 ? c + 1 : NULL;
 }
 
-/* Returns whether the words differ by at most one inserted, deleted or replaced letter, or by one swap of adjacent
- * letters. */
-static bool is_typo(const char *a, const char *b)
+bool command_is_typo(const char *a, const char *b)
 {
     while (*a != '\0' && *a == *b) {
         a++;
@@ -57,13 +56,17 @@ static bool is_similar(const char *name, const char *word)
     char first[32];
     const char *space = strchr(name, ' ');
     snprintf(first, sizeof first, "%.*s", (int)strcspn(name, " "), name);
-    return strncmp(name, word, strlen(word)) == 0 || is_typo(first, word) ||
-           (space != NULL && is_typo(space + 1, word));
+    return strncmp(name, word, strlen(word)) == 0 || command_is_typo(first, word) ||
+           (space != NULL && command_is_typo(space + 1, word));
 }
 
-void command_suggest(const char *word, char *ret, size_t size)
+void command_suggest(const char *typed, char *ret, size_t size)
 {
+    char word[64];
     size_t len = 0;
+    snprintf(word, sizeof word, "%s", typed);
+    for (char *at = word; *at != '\0'; at++)
+        *at = (char)tolower((unsigned char)*at);
     ret[0] = '\0';
     for (size_t i = 0; i < command_count && word[0] != '\0' && len < size; i++) {
         const struct command *c = &command_table[i];

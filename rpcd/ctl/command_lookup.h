@@ -15,6 +15,10 @@ bool command_is_group(const char *word);
 bool command_is_in_group(const struct command *c, const char *group);
 
 /* Lists the commands that resemble an unknown word, as "a, b". Writes "" if there is none. */
-void command_suggest(const char *word, char *ret, size_t size);
+void command_suggest(const char *typed, char *ret, size_t size);
+
+/* Returns whether the words differ by at most one inserted, deleted or replaced letter, or by one swap of adjacent
+ * letters. */
+bool command_is_typo(const char *a, const char *b);
 
 #endif

@@ -1,5 +1,6 @@
 /* The entry point of conductorctl, the operator's command-line tool. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/ctl/arguments.h"
 #include "rpcd/ctl/call.h"
 #include "rpcd/ctl/command_help.h"
 #include "rpcd/fields/json_field.h"
@@ -31,6 +32,7 @@ static int run(struct ctl_request *req)
     cJSON *result = NULL;
     req->is_node_given = req->node != NULL;
     int code = ctl_resolve_target(req);
+    arguments_warn(req);
     if (code == CTL_OK)
         code = ctl_resolve_head(req);
     if (code == CTL_OK && req->is_dry_run && req->run != ctl_run_offline_tool)
@@ -74,6 +76,8 @@ int main(int argc, char **argv)
         code = run(&req);
         if (code == CTL_UNREACHABLE && !req.is_reached)
             ctl_hint_unreachable(&req);
+        if (arguments_explain_failure(&req, code))
+            code = CTL_USAGE;
     }
     free(req.params);
     int flushed = ctl_flush(); /* Lost output fails the command, so that a truncated answer does not look complete. */

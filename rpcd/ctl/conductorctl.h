@@ -22,12 +22,21 @@ enum ctl_exit {
 #define CTL_WORDS_MAX 24
 #define CTL_RPC_SIZE 2048
 #define CTL_NAME_SIZE 128
+#define CTL_LABEL_SIZE 48
 /* The path at which op-conductor.service creates its admin socket. */
 #define CTL_ADMIN_SOCKET "/run/op-conductor/admin.sock"
 #define CTL_CONFIGURATION "/etc/op-conductor/op-conductor.env"
 
 struct ctl_request;
 typedef int (*ctl_run_fn)(const struct ctl_request *req);
+
+/* A value on the command line that looks like a mistake (see arguments.h). */
+struct ctl_suspect {
+    char label[CTL_LABEL_SIZE]; /* The option, or the argument's name in the help. */
+    const char *value;
+    bool is_about_connection; /* The value is the conductor's address or CA. */
+    const char *problem;      /* The rest of a sentence about the value, or NULL if no value is suspected. */
+};
 
 /* The parsed command line. */
 struct ctl_request {
@@ -37,6 +46,7 @@ struct ctl_request {
     bool is_forced;                      /* --force skips the command's safety checks. */
     bool is_dry_run;                     /* --dry-run only shows what the command would discard. */
     const char *rpc;                     /* The URL or Unix socket of the conductor to call: --rpc or its default. */
+    char rpc_text[CTL_RPC_SIZE];         /* Storage for `rpc`. */
     bool is_rpc_given;                   /* Whether `rpc` comes from --rpc instead of a default. */
     bool is_reached;                     /* Whether the conductor at `rpc` has answered. */
     const char *ca;                      /* The file of --ca, or NULL. */
@@ -62,6 +72,8 @@ struct ctl_request {
     const char *heartbeat_timeout; /* --heartbeat-timeout, in milliseconds. */
     char *words[CTL_WORDS_MAX];    /* The arguments after the command's name. */
     unsigned word_count;
+    const char *member; /* The existing member that --node or the first argument should name, or NULL. */
+    struct ctl_suspect suspect;
     char error[512];         /* The message of a usage error. */
     bool is_dangerous;       /* The command may interrupt sequencing, so it needs confirmation. */
     bool must_confirm_twice; /* The command may discard acknowledged blocks, so it is confirmed twice. */
@@ -198,6 +210,8 @@ int ctl_run_offline_tool(const struct ctl_request *req);
 
 /* Prints the result of an RPC call as text, or as JSON with --json. */
 void ctl_print(const struct ctl_request *req, const cJSON *result);
+/* Prints on stderr the "warnings" in a result of conductor_settings or conductor_reload. `node` may be NULL. */
+void ctl_print_warnings(const char *node, const cJSON *result);
 /* Flushes stdout. If output was lost, prints the reason (except for a closed pipe) and returns CTL_REFUSED. */
 int ctl_flush(void);
 /* Prints one line of compact JSON, or "out of memory" if `value` is NULL. */

@@ -1,5 +1,6 @@
 /* Chooses conductorctl's default RPC address, and explains what to do if no conductor answers there. */
 #include "rpcd/ctl/conductorctl.h"
+#include "shared/base/url.h"
 
 #include <grp.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 #include <unistd.h>
 
 #define DEFAULT_PORT "8545"
+#define HTTP_PORT 80
 
 /* Returns the path of the local conductor's admin socket, or "" if its configuration disables the socket. */
 static const char *admin_socket(void)
@@ -31,6 +33,8 @@ void ctl_default_rpc(char *ret, size_t size)
 void ctl_hint_unreachable(const struct ctl_request *req)
 {
     struct stat st;
+    if (!url_is_ipc(req->rpc) && url_find_server(req->rpc).port == HTTP_PORT)
+        fprintf(stderr, "conductorctl: an address without a port means port 80: add the conductor's --rpc.port\n");
     if (req->is_rpc_given)
         return;
     if (stat(admin_socket(), &st) == 0 && access(admin_socket(), W_OK) != 0) {

@@ -1,6 +1,7 @@
 #include "shared/base/url.h"
 
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,6 +61,15 @@ bool url_server_is_address(const struct url_server *server)
 {
     struct in6_addr unused;
     return inet_pton(strchr(server->host, ':') != NULL ? AF_INET6 : AF_INET, server->host, &unused) == 1;
+}
+
+void url_lower_scheme(char *url)
+{
+    size_t len = 0;
+    while (isalpha((unsigned char)url[len]))
+        len++;
+    for (size_t i = 0; i < len && starts_with(url + len, "://"); i++)
+        url[i] = (char)tolower((unsigned char)url[i]);
 }
 
 bool url_is_ipc(const char *url)

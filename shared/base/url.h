@@ -18,6 +18,9 @@ struct url_server url_find_server(const char *url);
 /* Returns whether the host is an IP address, which needs no DNS lookup. */
 bool url_server_is_address(const struct url_server *server);
 
+/* Converts the scheme to lower case, which the other functions expect. Leaves a text without a scheme unchanged. */
+void url_lower_scheme(char *url);
+
 bool url_host_is_loopback(const char *host);
 
 /* Returns whether `url` is the absolute path of a Unix socket, which geth calls an IPC endpoint. */

@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -36,11 +37,19 @@ static int parse(const char *text, size_t len, uint8_t (*ret)[JWT_SECRET_BYTES],
     return count > 0 ? count : OC_ESYNTAX;
 }
 
-static const char *choose_advice(const char *text, size_t len)
+static const char *choose_advice(const char *text, size_t len, bool is_own)
 {
     if (len >= 2 && (memcmp(text, "\xef\xbb", 2) == 0 || memcmp(text, "\xff\xfe", 2) == 0))
         return "save it as ASCII, without a byte order mark (BOM)";
-    return memchr(text, '#', len) != NULL ? "remove the comment" : "make it with: openssl rand -hex 32";
+    if (memchr(text, '#', len) != NULL)
+        return "remove the comment";
+    for (size_t i = 0; i < len; i++) {
+        if (text[i] == '"' || text[i] == '\'')
+            return "remove the quotes";
+        if (!isascii((unsigned char)text[i]))
+            return "remove the characters that are not ASCII, which may be invisible";
+    }
+    return is_own ? "make it with: openssl rand -hex 32" : "use the execution client's JWT secret file";
 }
 
 static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int max, char *error, size_t error_size)
@@ -49,7 +58,7 @@ static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int 
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* O_NONBLOCK avoids blocking if the path is a pipe. */
     ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text);
     int rc = len < 0 ? -errno : parse(text, (size_t)len, ret, max);
-    const char *advice = len < 0 ? "" : choose_advice(text, (size_t)len);
+    const char *advice = len < 0 ? "" : choose_advice(text, (size_t)len, max > 1);
     fd_close(&fd);
     explicit_bzero(text, sizeof text);
     const char *shown = REDACTED(SECRET_OR_PATH, path);

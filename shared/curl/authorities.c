@@ -5,6 +5,7 @@
 
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/pem_text.h"
 #include "shared/base/system_authorities.h"
 #include "shared/base/url.h"
 
@@ -30,6 +31,7 @@ static struct {
     X509_STORE *store;
     char *seen; /* During loading, the PEM text of all certificates in the store, to skip duplicates. */
     size_t seen_len;
+    const char *skipped; /* Why a certificate of the file that is being loaded was skipped, or NULL. */
     char problem[PATH_MAX + 256];
 } trusted;
 
@@ -86,15 +88,18 @@ static int add_text(const char *text, size_t len)
     static const char first[] = "-----BEGIN CERTIFICATE-----", last[] = "-----END CERTIFICATE-----";
     const char *const end = text + len;
     int count = 0;
+    trusted.skipped = pem_text_find_mistake(text, len);
     for (;;) {
         const char *from = memmem(text, (size_t)(end - text), first, strlen(first));
         const char *to = from != NULL ? memmem(from, (size_t)(end - from), last, strlen(last)) : NULL;
-        if (to == NULL)
+        if (from == NULL)
             return count;
-        text = to + strlen(last);
-        int rc = add_certificate(from, (size_t)(text - from));
+        text = to != NULL ? to + strlen(last) : end;
+        int rc = to != NULL ? add_certificate(from, (size_t)(text - from)) : 0;
         if (rc < 0)
             return rc;
+        if (rc == 0 && trusted.skipped == NULL)
+            trusted.skipped = "has a damaged certificate";
         count += rc;
     }
 }
@@ -163,7 +168,10 @@ static void check_count(const char *variable, const char *path, int count)
 
 void authorities_add_file(const char *origin, const char *path)
 {
-    check_count(origin, path, add_file(path));
+    const int count = add_file(path);
+    if (count >= 0 && trusted.skipped != NULL && trusted.problem[0] == '\0')
+        snprintf(trusted.problem, sizeof trusted.problem, "%s from %s %s", path, origin, trusted.skipped);
+    check_count(origin, path, count);
 }
 
 const char *authorities_load(void)
@@ -175,7 +183,7 @@ const char *authorities_load(void)
         trusted.has_file = file != NULL && *file != '\0';
         trusted.has_directories = list != NULL && *list != '\0';
         if (trusted.has_file)
-            check_count("SSL_CERT_FILE", file, add_file(file));
+            authorities_add_file("SSL_CERT_FILE", file);
         while (list != NULL && *(list += strspn(list, ":")) != '\0') {
             const size_t len = strcspn(list, ":");
             snprintf(directory, sizeof directory, "%.*s", (int)len, list);

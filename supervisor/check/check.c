@@ -60,12 +60,15 @@ int check_run(struct options *opts, const struct config_file *config, const stru
      * error. */
     options_log_warnings(opts);
     if (report->outcome != OPTIONS_RUN) {
+        options_log_mistakes(opts, report->error);
         LOG_CRIT(options_error_cause(report));
         return EXIT_FAILURE;
     }
-    if (opts->mistake != NULL)
-        snprintf(error, sizeof error, "--%s %s", opts->mistaken_flag, opts->mistake);
-    else if (check_setup(opts, config->at_start.envp, error, sizeof error) == 0)
+    const struct options_mistake *first = &opts->mistakes.items[0];
+    if (opts->mistakes.count > 0 && first->kind == MISTAKE_FAILS_CHECK)
+        snprintf(error, sizeof error, "%s %s", first->setting, first->problem);
+    options_log_mistakes(opts, error);
+    if (*error == '\0' && check_setup(opts, config->at_start.envp, error, sizeof error) == 0)
         return dprintf(STDOUT_FILENO, "The settings of %s are valid.\n", opts->server_id) > 0 ? 0 : EXIT_FAILURE;
     config_file_append_line_number(config, opts, NULL, error, sizeof error);
     if (*error != '\0')

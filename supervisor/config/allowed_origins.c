@@ -33,8 +33,8 @@ int options_read_origins(struct options *opts, const struct given *given, char *
 {
     struct origin_list *list = &opts->allowed_origins;
     const char *at = given_text(given, "rpc.allowed-origins");
-    while (at != NULL && *(at += strspn(at, ", \t")) != '\0') {
-        const size_t len = strcspn(at, ", \t");
+    while (at != NULL && *(at += strspn(at, LIST_SEPARATORS)) != '\0') {
+        const size_t len = strcspn(at, LIST_SEPARATORS);
         if (list->count == ORIGINS_MAX) {
             snprintf(err, err_size, "invalid config: --rpc.allowed-origins has more than %d origins", ORIGINS_MAX);
             return OC_ESYNTAX;

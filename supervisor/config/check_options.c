@@ -103,14 +103,14 @@ static int check_host(const struct check *c, const char *flag, const char *what,
         return FAIL_CONFIG(c, "%s: --%s is empty; give a host name or an address such as 0.0.0.0", what, flag);
     const char *shown = FLAG_SHOWN(flag, host);
     if (is_secret_in_place_of_host(flag, host))
-        return FAIL_CONFIG(c, "%s: --%s is \"%s\"; give a host name or an address such as 0.0.0.0", what, flag, shown);
+        return FAIL_CONFIG(c, "--%s is \"%s\"; give a host name or an address such as 0.0.0.0", flag, shown);
     if (len > 2 && host[0] == '[' && host[len - 1] == ']') {
         memmove(host, host + 1, len - 2);
         host[len - 2] = '\0';
         return 0;
     }
     if (host[0] == '[' || (colon != NULL && strchr(colon + 1, ':') == NULL))
-        return FAIL_CONFIG(c, "%s: --%s is \"%s\"; give the host only, the port has its own flag", what, flag, host);
+        return FAIL_CONFIG(c, "--%s is \"%s\"; give the host only, the port has its own flag", flag, host);
     return 0;
 }
 
@@ -186,11 +186,9 @@ static int check_url(const struct check *c, const char *flag, const char *what, 
     else if (strncmp(url, "https://", 8) == 0)
         host = url + 8;
     else
-        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s must start with http:// or https://", what, FLAG_SHOWN(flag, url),
-                           flag);
+        return FAIL_CONFIG(c, "\"%.200s\" of --%s must start with http:// or https://", FLAG_SHOWN(flag, url), flag);
     if (*host == '\0' || *host == '/' || strpbrk(url, " \t\r\n") != NULL)
-        return FAIL_CONFIG(c, "%s: \"%.200s\" of --%s has no host or contains whitespace", what, FLAG_SHOWN(flag, url),
-                           flag);
+        return FAIL_CONFIG(c, "\"%.200s\" of --%s has no host or contains whitespace", FLAG_SHOWN(flag, url), flag);
     return 0;
 }
 
@@ -200,12 +198,11 @@ static int check_endpoint(const struct check *c, const char *flag, const char *w
     /* Report a leading quote or blank separately. The general error message below redacts such a value, so the operator
      * would not see the stray character. */
     if (*url != '\0' && strchr("\"' \t", *url) != NULL)
-        return FAIL_CONFIG(c, "%s: --%s begins with a quote or whitespace", what, flag);
+        return FAIL_CONFIG(c, "--%s begins with a quote or whitespace", flag);
     if (*url == '\0' || strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0)
         return check_url(c, flag, what, url, required);
     const char *problem = options_check_endpoint(url);
-    return problem != NULL ? FAIL_CONFIG(c, "%s: \"%.200s\" of --%s %s", what, FLAG_SHOWN(flag, url), flag, problem)
-                           : 0;
+    return problem != NULL ? FAIL_CONFIG(c, "\"%.200s\" of --%s %s", FLAG_SHOWN(flag, url), flag, problem) : 0;
 }
 
 static int check_identity(const struct check *c)
@@ -431,10 +428,7 @@ static int check_engine(const struct check *c)
         return FAIL_CONFIG(c, "invalid engine config: --engine.rpc must start with http:// or https://");
     int rc = jwt_secret_read(o->engine_secret_path, o->engine_secret, error, sizeof error);
     if (rc < 0)
-        return FAIL_CONFIG(c,
-                           "invalid engine config: --engine.jwt-secret: cannot read 64 hex digits from that file (%s). "
-                           "Use the execution client's JWT secret file",
-                           err_text(rc));
+        return FAIL_CONFIG(c, "invalid engine config: --engine.jwt-secret: %s", error);
     return check_url(c, "engine.rpc", "invalid engine config", o->engine_rpc, true);
 }
 
@@ -572,6 +566,5 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     find_l1_proxy(&c);
     options_read_safe_lag(opts, given);
     options_read_sync_mode(opts, given);
-    options_find_likely_mistake(opts, given);
     return 0;
 }

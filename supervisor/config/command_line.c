@@ -2,6 +2,7 @@
 #include "supervisor/config/options.h"
 
 #include "shared/base/err.h"
+#include "shared/base/typing_mistakes.h"
 #include "supervisor/config/env.h"
 #include "supervisor/config/help.h"
 #include "supervisor/config/options_internal.h"
@@ -59,6 +60,24 @@ static bool name_equals(const char *name, size_t len, const char *expected)
     return len == strlen(expected) && memcmp(name, expected, len) == 0;
 }
 
+/* Adds a hint to the error about an argument that is no flag: the flag that differs only in case and punctuation, or
+ * else a mistake in its characters. */
+static void explain_unknown_argument(struct line *line, const char *argument)
+{
+    char name[ENV_NAME_SIZE], variable[ENV_NAME_SIZE];
+    const size_t len = strlen(line->err);
+    argument += strspn(argument, "-");
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(argument, "= "), argument);
+    env_name_from_flag(name, variable);
+    const int similar = env_find_flag(variable);
+    const char *mistake = typing_find_mistake(TYPED_TEXT, argument);
+    if (similar >= 0)
+        snprintf(line->err + len, sizeof line->err - len, "; did you mean --%s%s?", flag_table[similar].name,
+                 argument[strlen(name)] == ' ' ? ", with its value after '='" : "");
+    else if (mistake != NULL)
+        snprintf(line->err + len, sizeof line->err - len, "; it %s", mistake);
+}
+
 /* Reads the flag at argv[0]. `rest` is the number of arguments in `argv`. Returns the number of arguments consumed, or
  * 0 with a message in line->err. */
 static int line_read_flag(struct line *line, int rest, char *const argv[])
@@ -93,6 +112,7 @@ static int line_read_flag(struct line *line, int rest, char *const argv[])
         char alone[2 * REDACTED_SIZE];
         snprintf(alone, sizeof alone, "%.*s", (int)len, name);
         snprintf(line->err, sizeof line->err, "flag provided but not defined: -%s", REDACTED(SECRET_BY_MISTAKE, alone));
+        explain_unknown_argument(line, alone);
         return 0;
     }
     if (value == NULL && flag_table[index].type == FLAG_BOOL) {
@@ -131,6 +151,7 @@ static int line_read(struct line *line, int argc, char *const argv[])
                      after_bool && go_parse_bool(arg, &ignored) == 0
                          ? "a boolean flag takes its value with '=', as in --paused=false"
                          : "flags start with '-'; the op-node command comes after '--'");
+            explain_unknown_argument(line, arg);
             return OC_ESYNTAX;
         }
         int used = line_read_flag(line, argc - i, argv + i);
@@ -225,6 +246,21 @@ static int values_store(struct options *opts, const struct given *given, struct 
     return rc;
 }
 
+/* Adds the likely cause to an error about the flag `flag_name`, or if that is NULL, about the first flag that the error
+ * names. An error does not show a secret value, and nobody sees a carriage return in any other. */
+static void explain_error(const struct options *opts, const char *flag_name, char *err, size_t err_size)
+{
+    char setting[sizeof opts->mistakes.items[0].setting];
+    const int index = flag_name != NULL ? flag_find(flag_name, strlen(flag_name)) : flag_find_in_message(err);
+    const size_t len = strlen(err);
+    if (index < 0)
+        return;
+    snprintf(setting, sizeof setting, "--%s", flag_table[index].name);
+    const struct options_mistake *mistake = options_mistake_of(opts, setting);
+    if (mistake != NULL)
+        snprintf(err + len, err_size - len, "; the value %s", mistake->problem);
+}
+
 static enum options_outcome usage_error(struct options_report *report, const char *err)
 {
     char first_line[sizeof report->error + 32];
@@ -256,8 +292,11 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
     ret_report->is_check = line.check;
     env_read(&line.given, envp);
     memcpy(opts->given, line.given.text, sizeof opts->given);
-    if (values_store(opts, &line.given, ret_report, err, sizeof err) != 0 && rc == 0 && !line.help && !line.version)
+    if (values_store(opts, &line.given, ret_report, err, sizeof err) != 0 && rc == 0 && !line.help && !line.version) {
+        options_find_likely_mistakes(opts, &line.given);
+        explain_error(opts, ret_report->bad_flag, err, sizeof err);
         return usage_error(ret_report, err);
+    }
     if (line.help || line.version) {
         ret_report->out = line.help ? help_render(NULL) : help_render_version();
         return ret_report->outcome = OPTIONS_PRINT;
@@ -265,7 +304,10 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
     if (rc != 0)
         return usage_error(ret_report, line.err);
     env_warn_unknown(opts, envp);
-    if (options_check(opts, &line.given, err, sizeof err) != 0) {
+    rc = options_check(opts, &line.given, err, sizeof err);
+    options_find_likely_mistakes(opts, &line.given);
+    if (rc != 0) {
+        explain_error(opts, NULL, err, sizeof err);
         snprintf(ret_report->error, sizeof ret_report->error, CONFIG_ERROR_PREFIX "%s", err);
         return ret_report->outcome = OPTIONS_CONFIG_ERROR;
     }

@@ -74,16 +74,25 @@ static const char *why_unreadable(int rc)
 static unsigned find_line(const struct env_file *file, const struct options *opts, const char *flag_name,
                           const char *message)
 {
-    const char *dashes = strstr(message, "--");
     char name[ENV_NAME_SIZE];
-    if (flag_name == NULL)
-        flag_name = dashes != NULL ? dashes + 2 : "";
-    const int flag = flag_find(flag_name, strspn(flag_name, "abcdefghijklmnopqrstuvwxyz0123456789.-"));
+    const int flag = flag_name != NULL ? flag_find(flag_name, strlen(flag_name)) : flag_find_in_message(message);
     if (flag < 0)
         return 0;
     env_name_from_flag(flag_table[flag].name, name);
     const int index = env_file_find(file, name);
     return index >= 0 && opts->given[flag] == file->entries[index] + strlen(name) + 1 ? file->lines[index] : 0;
+}
+
+/* Adds what only the --config file can tell to opts->mistakes. */
+static void complete_mistakes(const struct env_file *file, struct options *opts)
+{
+    options_find_missing_prefixes(opts, file);
+    for (unsigned i = 0; i < opts->mistakes.count; i++) {
+        struct options_mistake *m = &opts->mistakes.items[i];
+        const int index = env_file_find(file, m->setting);
+        if (m->kind != MISTAKE_IN_FILE)
+            m->line = index >= 0 ? file->lines[index] : find_line(file, opts, NULL, m->setting);
+    }
 }
 
 void config_file_append_line_number(const struct config_file *c, const struct options *opts, const char *flag_name,
@@ -115,11 +124,14 @@ enum options_outcome config_file_start(struct config_file *c, int argc, char *co
     c->own_envp = pick_own_variables(file, envp);
     const bool is_joined = c->own_envp != NULL && join(c->own_envp, &c->at_start) == 0;
     options_parse(argc, argv, is_joined ? c->at_start.envp : envp, stdout_is_tty, ret_opts, ret_report);
+    complete_mistakes(file, ret_opts);
     const bool has_failed = ret_report->outcome == OPTIONS_CONFIG_ERROR || ret_report->outcome == OPTIONS_USAGE_ERROR;
     if (!is_joined || c->start_rc < 0) {
-        snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s",
+        const struct options_mistake *mistake = options_mistake_of(ret_opts, "--config");
+        snprintf(cause, sizeof cause, "cannot read %.200s of --config: %s%s%s",
                  c->path != NULL ? FLAG_SHOWN("config", c->path) : "the file",
-                 why_unreadable(is_joined ? c->start_rc : -ENOMEM));
+                 why_unreadable(is_joined ? c->start_rc : -ENOMEM), mistake != NULL ? "; the value " : "",
+                 mistake != NULL ? mistake->problem : "");
         /* An unreadable --config file is an error, with one exception that does not apply to --check: the variable
          * OP_CONDUCTOR_CONFIG names the file, and the options are valid without it. This happens under the packaged
          * systemd unit, where systemd has already loaded the file's values into the environment. */
@@ -183,16 +195,19 @@ static void drop_quoted_value(const char *message, char *ret, size_t size)
              last != NULL ? last + 1 : "");
 }
 
-static void describe_error(const struct config_file *c, const struct env_file *file,
+static void describe_error(const struct config_file *c, const struct env_file *file, const struct options *opts,
                            const struct options_report *report, char *error, size_t error_size)
 {
-    char name[ENV_NAME_SIZE] = "";
-    if (report->bad_flag != NULL)
+    char name[ENV_NAME_SIZE] = "", setting[ENV_NAME_SIZE] = "";
+    if (report->bad_flag != NULL) {
         env_name_from_flag(report->bad_flag, name);
+        snprintf(setting, sizeof setting, "--%s", report->bad_flag);
+    }
+    const struct options_mistake *mistake = options_mistake_of(opts, setting);
     const int index = env_file_find(file, name);
     if (index >= 0)
-        snprintf(error, error_size, "line %u of %s: --%s: %s", file->lines[index], c->path, report->bad_flag,
-                 report->expected);
+        snprintf(error, error_size, "line %u of %s: %s: %s%s%s", file->lines[index], c->path, setting, report->expected,
+                 mistake != NULL ? "; the value " : "", mistake != NULL ? mistake->problem : "");
     else
         drop_quoted_value(options_error_cause(report), error, error_size);
 }
@@ -212,9 +227,10 @@ int config_file_read_again(const struct config_file *c, struct config_snapshot *
         return rc;
     }
     if (options_parse(c->argc, c->argv, ret->envp, c->stdout_is_tty, ret_opts, &report) != OPTIONS_RUN) {
-        describe_error(c, &ret->file, &report, error, error_size);
+        describe_error(c, &ret->file, ret_opts, &report, error, error_size);
         rc = OC_ESYNTAX;
     }
+    complete_mistakes(&ret->file, ret_opts);
     options_report_free(&report);
     return rc;
 }

@@ -4,7 +4,9 @@
 #include "supervisor/config/flags_and_defaults.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 void env_name_from_flag(const char *flag_name, char ret_name[ENV_NAME_SIZE])
 {
@@ -46,4 +48,17 @@ bool env_is_unknown(const char *entry)
     if (strncmp(entry, ENV_PREFIX "_OVERRIDE_", strlen(ENV_PREFIX "_OVERRIDE_")) == 0)
         return false;
     return env_find_flag(entry) < 0;
+}
+
+bool env_is_misspelt(const char *entry)
+{
+    if (strncmp(entry, ENV_PREFIX, strlen(ENV_PREFIX)) == 0 || strncasecmp(entry, "OP", 2) != 0)
+        return false;
+    const char *rest = entry + 2 + strspn(entry + 2, "_-");
+    if (strncasecmp(rest, "CONDUCTOR", strlen("CONDUCTOR")) != 0)
+        return false;
+    /* Kubernetes sets OPCONDUCTOR_PORT and others for a Service called opconductor, but never a name in lower case. */
+    char name[ENV_NAME_SIZE];
+    snprintf(name, sizeof name, "OP_%.*s", (int)strcspn(rest, "="), rest);
+    return strcspn(entry, "abcdefghijklmnopqrstuvwxyz") < strcspn(entry, "=") || env_find_flag(name) >= 0;
 }

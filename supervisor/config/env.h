@@ -20,4 +20,8 @@ int env_find_flag(const char *entry);
 /* Returns whether an entry "NAME=VALUE" starts with OP_CONDUCTOR but belongs to no flag. */
 bool env_is_unknown(const char *entry);
 
+/* Returns whether the name of an entry "NAME=VALUE" has the conductor's prefix in another spelling, such as
+ * op_conductor_ or OPCONDUCTOR_. */
+bool env_is_misspelt(const char *entry);
+
 #endif

@@ -2,6 +2,7 @@
 #include "supervisor/config/flags_and_defaults.h"
 
 #include "shared/base/err.h"
+#include "shared/base/url.h"
 #include "supervisor/config/parse_values.h"
 
 #include <stdio.h>
@@ -289,6 +290,16 @@ int flag_find(const char *name, size_t len)
     return -1;
 }
 
+int flag_find_in_message(const char *message)
+{
+    int index = -1;
+    for (const char *at = message; index < 0 && (at = strstr(at, "--")) != NULL;) {
+        at += strspn(at, "-");
+        index = flag_find(at, strspn(at, "abcdefghijklmnopqrstuvwxyz0123456789.-"));
+    }
+    return index;
+}
+
 enum secrecy flag_secrecy(const struct flag *flag)
 {
     if ((flag->traits & FLAG_SECRET_ALWAYS) != 0)
@@ -388,6 +399,8 @@ static int store_string(const struct flag *flag, const char *text, void *field)
     if (len >= flag->size)
         return OC_ERANGE;
     memcpy(field, text, len + 1);
+    if ((flag->traits & FLAG_SECRET_IN_URL) != 0)
+        url_lower_scheme(field);
     return 0;
 }
 

@@ -69,6 +69,8 @@ extern const unsigned flag_count;
 
 /* Returns the flag's index in flag_table, or -1. `name` has no leading dashes and need not be NUL-terminated. */
 int flag_find(const char *name, size_t len);
+/* Returns the index of the first flag that an error message names with two dashes, or -1. */
+int flag_find_in_message(const char *message);
 const char *flag_group_title(enum flag_group group);
 
 enum secrecy flag_secrecy(const struct flag *flag);

@@ -65,6 +65,7 @@ int options_read_l1(struct options *opts, const struct given *given, char *err, 
     }
     if (strcmp(url, "none") == 0)
         return 0;
+    url_lower_scheme(url);
     const char *problem = find_url_problem(url);
     if (problem != NULL) {
         snprintf(err, err_size, "invalid config: --l1.rpc %s: give an HTTP(S) or WebSocket URL of L1, or none",

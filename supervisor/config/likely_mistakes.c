@@ -1,12 +1,20 @@
-/* Finds settings that are valid but probably mistakes, such as a comment that became part of a value. --check rejects
- * them. A normal startup only warns, so that an installation that has such a setting still starts after an upgrade. */
+/* Finds settings that are probably mistakes, such as a comment or a shell variable that became part of a value. A
+ * startup only warns, so that an installation that has such a setting still starts after an upgrade. For the same
+ * reason, --check rejects only the few that it has always rejected, and warns of the others. */
 #include "supervisor/config/options_internal.h"
 
+#include "shared/base/fd.h"
+#include "shared/base/pem_text.h"
+#include "shared/base/typing_mistakes.h"
 #include "shared/base/url.h"
 #include "supervisor/config/env.h"
-#include "supervisor/config/flags_and_defaults.h"
 
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 #define EN_DASH "\xe2\x80\x93"
@@ -17,7 +25,59 @@ static bool starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static const char *find_mistake_in_word(const char *word)
+/* ---- the list of mistakes ---- */
+
+/* `name` is the name of a flag, or an entry NAME=VALUE of the environment. Each setting keeps only its first
+ * mistake. */
+static void record(struct options *opts, enum mistake_kind kind, const char *name, const char *problem)
+{
+    struct options_mistake mistake = {.kind = kind, .problem = problem};
+    if (problem == NULL || opts->mistakes.count == OPTIONS_MISTAKES_MAX)
+        return;
+    snprintf(mistake.setting, sizeof mistake.setting, "%s%.*s", strchr(name, '=') != NULL ? "" : "--",
+             (int)strcspn(name, "="), name);
+    if (options_mistake_of(opts, mistake.setting) == NULL)
+        opts->mistakes.items[opts->mistakes.count++] = mistake;
+}
+
+const struct options_mistake *options_mistake_of(const struct options *opts, const char *setting)
+{
+    for (unsigned i = 0; i < opts->mistakes.count; i++)
+        if (strcmp(opts->mistakes.items[i].setting, setting) == 0)
+            return &opts->mistakes.items[i];
+    return NULL;
+}
+
+void options_describe_mistake(const struct options_mistake *m, char ret[OPTIONS_MISTAKE_TEXT_SIZE])
+{
+    /* Whoever corrects only the value of one of these two starts a member with empty storage. */
+    const bool locates_storage =
+        strcmp(m->setting, "--raft.storage.dir") == 0 || strcmp(m->setting, "--raft.server.id") == 0;
+    char line[32] = "";
+    if (m->line != 0)
+        snprintf(line, sizeof line, " in line %u", m->line);
+    snprintf(ret, OPTIONS_MISTAKE_TEXT_SIZE, "%s%s %s%s", REDACTED(SECRET_BY_MISTAKE, m->setting), line, m->problem,
+             locates_storage ? ". If the node has run before, a corrected value no longer leads to its storage" : "");
+}
+
+static void log_mistake(const struct options_mistake *m)
+{
+    char text[OPTIONS_MISTAKE_TEXT_SIZE], message[sizeof text + 64];
+    options_describe_mistake(m, text);
+    snprintf(message, sizeof message, "A setting looks like a mistake: %s", text);
+    LOG_WARN(message);
+}
+
+void options_log_mistakes(const struct options *opts, const char *error)
+{
+    for (const struct options_mistake *m = opts->mistakes.items; m < opts->mistakes.items + opts->mistakes.count; m++)
+        if (strstr(error, m->problem) == NULL || strstr(error, m->setting + strspn(m->setting, "-")) == NULL)
+            log_mistake(m);
+}
+
+/* ---- what --check rejects ---- */
+
+static const char *find_rejected_word(const char *word)
 {
     if (starts_with(word, ENV_PREFIX) && strchr(word, '=') != NULL)
         return "continues into the next setting: remove the backslash at the end of its last line";
@@ -29,7 +89,7 @@ static const char *find_mistake_in_word(const char *word)
     return NULL;
 }
 
-static const char *find_mistake_in_value(const struct flag *flag, const char *text)
+static const char *find_rejected_value(const struct flag *flag, const char *text)
 {
     const enum secrecy secrecy = flag_secrecy(flag);
     /* The flags with SECRET_ALWAYS are not checked here. One is --l1.rpc, which options_read_l1 validates. The others
@@ -38,24 +98,179 @@ static const char *find_mistake_in_value(const struct flag *flag, const char *te
         return NULL;
     if (strstr(text, " #") != NULL || strstr(text, "\t#") != NULL)
         return "has a comment, which counts as a part of the value: put it on a line of its own";
-    if (secrecy == SECRET_IN_URL && starts_with(text, "http") && url_find_server(text).port == 0)
-        return "has no valid host and port (in a password, write %40 for @ and %2F for /)";
-    return NULL;
+    if (secrecy != SECRET_IN_URL || !starts_with(text, "http") || url_find_server(text).port != 0)
+        return NULL;
+    const char *cause = typing_find_mistake(TYPED_ENDPOINT, text);
+    return cause != NULL ? cause : "has no valid host and port";
 }
 
-static void record_first_mistake(struct options *opts, const char *flag_name, const char *mistake)
+/* ---- the values of flags ---- */
+
+/* Checks a list of origins, or of members in the form NAME=HOST:PORT. */
+static const char *find_mistake_in_list(const char *at)
 {
-    if (mistake == NULL || opts->mistaken_flag != NULL)
-        return;
-    opts->mistaken_flag = flag_name;
-    opts->mistake = mistake;
+    const char *mistake = NULL;
+    while (mistake == NULL && *(at += strspn(at, LIST_SEPARATORS)) != '\0') {
+        char entry[CONFIG_URL_SIZE];
+        const size_t len = strcspn(at, LIST_SEPARATORS);
+        snprintf(entry, sizeof entry, "%.*s", (int)len, at);
+        const char *equals = strchr(entry, '=');
+        mistake = typing_find_mistake(TYPED_WORD, entry);
+        if (mistake == NULL && equals != NULL)
+            mistake = typing_find_mistake(TYPED_ADDRESS, equals + 1);
+        at += len;
+    }
+    return mistake;
 }
 
-void options_find_likely_mistake(struct options *opts, const struct given *given)
+/* The kind of a flag's value follows from its placeholder in --help, so a new flag is checked without further work. */
+static enum typed_kind kind_of(const struct flag *flag)
 {
+    static const struct {
+        const char *value_name;
+        enum typed_kind kind;
+    } kinds[] = {{"FILE", TYPED_PATH}, {"DIR", TYPED_PATH},          {"PATH", TYPED_PATH},
+                 {"HOST", TYPED_HOST}, {"HOST:PORT", TYPED_ADDRESS}, {"URL", TYPED_ENDPOINT}};
+    if (flag->type == FLAG_UINT || flag->type == FLAG_INT || flag->type == FLAG_SECONDS)
+        return TYPED_NUMBER;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds && flag->type == FLAG_STRING; i++)
+        if (strcmp(flag->value_name, kinds[i].value_name) == 0)
+            return kinds[i].kind;
+    return TYPED_WORD;
+}
+
+static const char *find_mistake_in_value(const struct flag *flag, const char *text)
+{
+    const char *value_name = flag->type == FLAG_STRING ? flag->value_name : "";
+    char url[CONFIG_URL_SIZE];
+    const bool is_ignored = flag->type == FLAG_STRING && (flag->traits & FLAG_UNUSED) != 0;
+    if (is_ignored || strcmp(value_name, "COMMAND") == 0)
+        return NULL;
+    if (strstr(value_name, ",...") != NULL)
+        return find_mistake_in_list(text);
+    const size_t len = strlen(text);
+    if (strcmp(flag->name, "l1.rpc") != 0 || len == 0 || text[len - 1] != '\n')
+        return typing_find_mistake(kind_of(flag), text);
+    snprintf(url, sizeof url, "%.*s", (int)len - 1, text); /* options_read_l1 drops that newline. */
+    return typing_find_mistake(TYPED_ENDPOINT, url);
+}
+
+/* ---- op-node's command and the other variables ---- */
+
+static const char *find_mistake_in_command(char *const *argv)
+{
+    const char *mistake = NULL;
+    for (char *const *word = argv; word != NULL && *word != NULL && mistake == NULL; word++) {
+        const char *equals = strchr(*word, '=');
+        /* What follows "sh -c" or "bash -ec" is a script, which that shell does expand. */
+        const bool is_short_option = (*word)[0] == '-' && (*word)[1] != '-' && equals == NULL;
+        if (is_short_option && (*word)[strlen(*word) - 1] == 'c')
+            break;
+        mistake = typing_find_mistake(TYPED_TEXT, *word);
+        if (mistake == NULL && equals != NULL)
+            mistake = typing_find_mistake(TYPED_TEXT, equals + 1);
+    }
+    return mistake;
+}
+
+static bool has_any_prefix(const char *entry, const char *const *prefixes)
+{
+    for (; *prefixes != NULL; prefixes++)
+        if (strncasecmp(entry, *prefixes, strlen(*prefixes)) == 0)
+            return true;
+    return false;
+}
+
+static const char *find_mistake_in_variable(const struct options *opts, const char *entry)
+{
+    static const char *const of_node[] = {"OP_NODE_", "KONA_NODE_", "BASE_NODE_", NULL};
+    static const char *const of_connections[] = {
+        "SSL_CERT_FILE=", "SSL_CERT_DIR=", "HTTP_PROXY=", "HTTPS_PROXY=", NULL};
+    const char *equals = strchr(entry, '=');
+    const bool is_of_node = opts->node_argv != NULL && has_any_prefix(entry, of_node);
+    if (equals == NULL)
+        return NULL;
+    if (env_is_misspelt(entry))
+        return "sets nothing: write the name in upper case, beginning with " ENV_PREFIX "_";
+    if (is_of_node && strcspn(entry, "abcdefghijklmnopqrstuvwxyz") < (size_t)(equals - entry))
+        return "sets nothing: write the name in upper case";
+    if (is_of_node)
+        return typing_find_mistake(TYPED_TEXT, equals + 1);
+    return has_any_prefix(entry, of_connections) ? typing_find_mistake(TYPED_WORD, equals + 1) : NULL;
+}
+
+void options_find_missing_prefixes(struct options *opts, const struct env_file *file)
+{
+    for (size_t i = 0; i < file->count; i++) {
+        char name[ENV_NAME_SIZE];
+        snprintf(name, sizeof name, ENV_PREFIX "_%.*s", (int)strcspn(file->entries[i], "="), file->entries[i]);
+        /* If the flag is set too, or has no effect, the variable is probably meant for op-node's start script. */
+        const int index = env_find_flag(name);
+        if (index >= 0 && opts->given[index] == NULL && (flag_table[index].traits & FLAG_UNUSED) == 0)
+            record(opts, MISTAKE_IN_VALUE, file->entries[i],
+                   "sets nothing in the conductor: begin the name with " ENV_PREFIX "_");
+    }
+}
+
+/* ---- PEM files ---- */
+
+/* An unreadable file has no mistake here, because whoever loads the file reports that. */
+static const char *find_mistake_in_pem_file(const char *path)
+{
+    struct stat st;
+    const char *mistake = NULL;
+    int fd = path != NULL && *path != '\0' ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1;
+    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size <= CONFIG_AUTHORITIES_MAX_BYTES) {
+        const size_t size = (size_t)st.st_size;
+        char *text = malloc(size + 1);
+        if (text != NULL && fd_pread_all(fd, text, size, 0) == 0)
+            mistake = pem_text_find_mistake(text, size);
+        if (text != NULL)
+            explicit_bzero(text, size);
+        free(text);
+    }
+    fd_close(&fd);
+    return mistake;
+}
+
+static void find_mistakes_in_pem_files(struct options *o)
+{
+    const char *const files[][2] = {{"consensus.tls.cert", o->tls_cert},
+                                    {"consensus.tls.key", o->tls_key},
+                                    {"consensus.tls.ca", o->tls_ca},
+                                    {"rpc.tls.cert", o->rpc_tls_cert},
+                                    {"rpc.tls.key", o->rpc_tls_key}};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        record(o, MISTAKE_IN_FILE, files[i][0], find_mistake_in_pem_file(files[i][1]));
+}
+
+void options_check_pem_files_again(struct options *opts)
+{
+    const struct options_mistakes before = opts->mistakes;
+    opts->mistakes.count = 0;
+    for (unsigned i = 0; i < before.count; i++)
+        if (before.items[i].kind != MISTAKE_IN_FILE)
+            opts->mistakes.items[opts->mistakes.count++] = before.items[i];
+    const unsigned kept = opts->mistakes.count;
+    find_mistakes_in_pem_files(opts);
+    for (unsigned i = kept; i < opts->mistakes.count; i++)
+        log_mistake(&opts->mistakes.items[i]);
+}
+
+void options_find_likely_mistakes(struct options *opts, const struct given *given)
+{
+    /* Those that fail --check come first, so that a full list cannot hide them. */
     for (char *const *word = opts->command_words; word != NULL && *word != NULL; word++)
-        record_first_mistake(opts, "node.command", find_mistake_in_word(*word));
+        record(opts, MISTAKE_FAILS_CHECK, "node.command", find_rejected_word(*word));
     for (unsigned i = 0; i < flag_count; i++)
         if (given->text[i] != NULL)
-            record_first_mistake(opts, flag_table[i].name, find_mistake_in_value(&flag_table[i], given->text[i]));
+            record(opts, MISTAKE_FAILS_CHECK, flag_table[i].name, find_rejected_value(&flag_table[i], given->text[i]));
+    for (unsigned i = 0; i < flag_count; i++)
+        if (given->text[i] != NULL)
+            record(opts, MISTAKE_IN_VALUE, flag_table[i].name, find_mistake_in_value(&flag_table[i], given->text[i]));
+    record(opts, MISTAKE_IN_VALUE, "node.command", find_mistake_in_command(opts->node_argv));
+    for (char *const *entry = given->envp; entry != NULL && *entry != NULL; entry++)
+        record(opts, MISTAKE_IN_VALUE, *entry, find_mistake_in_variable(opts, *entry));
+    record(opts, MISTAKE_IN_VALUE, "SSL_CERT_FILE=", find_mistake_in_pem_file(env_find(given->envp, "SSL_CERT_FILE")));
+    find_mistakes_in_pem_files(opts);
 }

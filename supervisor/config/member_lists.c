@@ -8,9 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* White space also separates entries, because a long list in a YAML file often spans several lines. */
-#define SEPARATORS ", \t\r\n"
-
 /* Parses one NAME=HOST:PORT entry of `len` bytes and appends it to `list`. Returns NULL, or a description of the
  * error. */
 static const char *add_entry(struct member_list *list, const char *entry, size_t len)
@@ -45,8 +42,8 @@ static const char *add_entry(struct member_list *list, const char *entry, size_t
 static int read_list(struct member_list *list, const struct given *given, const char *flag, char *err, size_t err_size)
 {
     const char *at = given_text(given, flag);
-    while (at != NULL && *(at += strspn(at, SEPARATORS)) != '\0') {
-        const size_t len = strcspn(at, SEPARATORS);
+    while (at != NULL && *(at += strspn(at, LIST_SEPARATORS)) != '\0') {
+        const size_t len = strcspn(at, LIST_SEPARATORS);
         const char *reason = add_entry(list, at, len);
         if (reason != NULL) {
             char entry[CONFIG_URL_SIZE];

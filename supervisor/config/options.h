@@ -14,6 +14,8 @@
 #define OPTIONS_USER_SIZE 64
 #define OPTIONS_SOCKET_SIZE 108 /* The size of a Unix socket's path. */
 #define OPTIONS_WARNINGS_MAX 32
+#define OPTIONS_MISTAKES_MAX 16
+#define OPTIONS_MISTAKE_TEXT_SIZE 384
 #define FLAG_COUNT_MAX 128
 
 /* A configuration problem that does not prevent startup. Warnings are collected during parsing, and logged once the log
@@ -21,6 +23,25 @@
 struct options_warning {
     char message[512];
     char env_var[256]; /* "NAME=VALUE" for an "Unknown env var" warning, otherwise "". */
+};
+
+enum mistake_kind {
+    MISTAKE_IN_VALUE,
+    MISTAKE_IN_FILE,     /* The mistake is in the PEM file that a flag names, which can change at any time. */
+    MISTAKE_FAILS_CHECK, /* Like MISTAKE_IN_VALUE, but --check rejects it. */
+};
+
+/* A setting that is probably not what the operator meant. It holds no value, so anyone may see it. */
+struct options_mistake {
+    char setting[96];    /* A flag with its dashes, or the name of a variable. */
+    const char *problem; /* A string literal that continues a sentence about the setting. */
+    unsigned line;       /* The setting's line in the --config file, or 0. */
+    enum mistake_kind kind;
+};
+
+struct options_mistakes {
+    unsigned count;
+    struct options_mistake items[OPTIONS_MISTAKES_MAX]; /* Those of MISTAKE_FAILS_CHECK come first. */
 };
 
 struct options {
@@ -134,9 +155,8 @@ struct options {
      * points into argv and envp. */
     const char *given[FLAG_COUNT_MAX];
 
-    /* The first flag whose value is valid but probably a mistake, and a description of the mistake. Both are NULL if
-     * there is none. */
-    const char *mistaken_flag, *mistake;
+    /* The mistakes in the settings as they were last read, including those that take effect only at a restart. */
+    struct options_mistakes mistakes;
     unsigned warning_count;
     struct options_warning warnings[OPTIONS_WARNINGS_MAX];
 };
@@ -167,6 +187,11 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
 const char *options_error_cause(const struct options_report *report);
 
 void options_log_warnings(const struct options *opts);
+/* Logs opts->mistakes, except for those that the message `error` already describes. */
+void options_log_mistakes(const struct options *opts, const char *error);
+void options_describe_mistake(const struct options_mistake *mistake, char ret[OPTIONS_MISTAKE_TEXT_SIZE]);
+/* Reads the certificate and key files, replaces their entries in opts->mistakes, and logs these. */
+void options_check_pem_files_again(struct options *opts);
 /* Logs which L1 endpoint is used and why, with any API key redacted. */
 void options_log_l1(const struct options *opts);
 

@@ -2,10 +2,13 @@
 #ifndef OC_SUPERVISOR_CONFIG_OPTIONS_INTERNAL_H
 #define OC_SUPERVISOR_CONFIG_OPTIONS_INTERNAL_H
 
+#include "shared/config/env_file.h"
 #include "supervisor/config/flags_and_defaults.h"
 #include "supervisor/config/options.h"
 
 #define CONFIG_ERROR_PREFIX "failed to setup: failed to read config: "
+/* White space also separates the entries of a list, because a long list in a YAML file often spans several lines. */
+#define LIST_SEPARATORS ", \t\r\n"
 
 enum given_by { GIVEN_NO, GIVEN_BY_ENV, GIVEN_BY_LINE };
 
@@ -34,9 +37,12 @@ int options_check(struct options *opts, const struct given *given, char *err, si
  * the address that these lists give for it. Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
 
-/* Looks for a valid setting that is probably a mistake, and describes the first one in opts->mistaken_flag and
- * opts->mistake. */
-void options_find_likely_mistake(struct options *opts, const struct given *given);
+/* Fills opts->mistakes. The options need not be valid, because a mistake often explains why they are not. */
+void options_find_likely_mistakes(struct options *opts, const struct given *given);
+/* Adds the lines of the --config file that would set a flag if their names had the conductor's prefix. */
+void options_find_missing_prefixes(struct options *opts, const struct env_file *file);
+/* Returns the mistake of a setting such as "--node.rpc", or NULL. */
+const struct options_mistake *options_mistake_of(const struct options *opts, const char *setting);
 
 /* Parses --rpc.allowed-origins. Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_read_origins(struct options *opts, const struct given *given, char *err, size_t err_size);

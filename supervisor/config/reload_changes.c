@@ -76,6 +76,7 @@ void changes_decide(const struct options *in_effect, const struct options *wante
                     struct changes *ret)
 {
     *ret_next = *in_effect;
+    ret_next->mistakes = wanted->mistakes;
     memset(ret, 0, sizeof *ret);
     for (unsigned i = 0; i < flag_count; i++) {
         const struct flag *flag = &flag_table[i];

@@ -44,6 +44,19 @@ __attribute__((format(printf, 3, 4))) static void append(char *text, size_t size
     va_end(args);
 }
 
+/* Ends the list that is being written, and the object, with the member "warnings". */
+static void end_with_warnings(struct json *j, const struct options *opts)
+{
+    fprintf(j->out, "],\"warnings\":[");
+    for (unsigned i = 0; i < opts->mistakes.count; i++) {
+        char text[OPTIONS_MISTAKE_TEXT_SIZE];
+        options_describe_mistake(&opts->mistakes.items[i], text);
+        fprintf(j->out, "%s", i > 0 ? "," : "");
+        put_string(j, text);
+    }
+    fprintf(j->out, "]}");
+}
+
 /* ---- the settings in effect ---- */
 
 static void show_text(const struct flag *flag, const char *text, char *ret)
@@ -146,7 +159,7 @@ char *settings_show(const struct options *opts)
         fprintf(j.out, ",\"should_match\":%s,\"reloads\":%s}", (flag->traits & FLAG_MATCHES) != 0 ? "true" : "false",
                 (flag->traits & FLAG_RELOADS) != 0 ? "true" : "false");
     }
-    fprintf(j.out, "]}");
+    end_with_warnings(&j, opts);
     return finish(&j);
 }
 
@@ -194,7 +207,7 @@ static void put_flags(struct json *j, const struct summary *s, const struct chan
 
 static bool is_ours(const char *entry)
 {
-    return strncmp(entry, ENV_PREFIX, strlen(ENV_PREFIX)) == 0;
+    return strncmp(entry, ENV_PREFIX, strlen(ENV_PREFIX)) == 0 || env_is_misspelt(entry);
 }
 
 /* Lists the environment variables that differ between `before` and `now`, except the conductor's own OP_CONDUCTOR_*
@@ -265,6 +278,6 @@ char *settings_show_reload(const struct config_file *config, const struct config
         append(ret_summary, size, "; there is no --config");
     else if (j.item_count > 0)
         append(ret_summary, size, "; lines without effect: %u", j.item_count);
-    fprintf(j.out, "]}");
+    end_with_warnings(&j, wanted);
     return finish(&j);
 }

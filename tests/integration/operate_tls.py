@@ -99,10 +99,10 @@ def case_certificates(bin_dir):
         assert not verifies("rpc/ca.crt", "-verify_hostname", "a")
         assert (tls / "rpc/a.key").stat().st_mode & 0o077 == 0 and not (tls / "a.crt").exists()
         for word in "b,", "b,x:8547", "b,10.0.0", "b,*.example", "b,x..y", "b,[::1]", "b," + "x" * 300:
-            assert "is no host name and no address" in pki(bin_dir, "issue", word, tls, code=1), word
-        assert "at most 32 hosts" in pki(bin_dir, "issue", "b" + ",x" * 33, tls, code=1)
+            assert "is no host name and no address" in pki(bin_dir, "issue", word, tls, code=2), word
+        assert "at most 32 hosts" in pki(bin_dir, "issue", "b" + ",x" * 33, tls, code=2)
         for word in ",x", "ca,x", "../b,x":
-            assert "cannot be the name" in pki(bin_dir, "issue", word, tls, code=1), word
+            assert "cannot be the name" in pki(bin_dir, "issue", word, tls, code=2), word
         assert "pki init" in pki(bin_dir, "issue", "b,x", tls / "elsewhere", code=1)
         assert sorted(os.listdir(tls / "rpc")) == ["a.crt", "a.key", "ca.crt", "ca.key"]
 

@@ -2,6 +2,7 @@
 """Settings as people type them, and as Kubernetes adds to them."""
 import re
 import sys
+import textwrap
 
 from settings_support import conductor, wait_for
 from support import run_cases
@@ -32,6 +33,38 @@ def causes(bin_dir):
     print("a line that systemd ignores is named as the cause")
 
 
+def literal_values(bin_dir):
+    with conductor(bin_dir) as c:
+        keys = c.dir / "keys"
+        expected = ["op_conductor_paused in line 1 sets nothing", "LOG_PID in line 2 sets nothing",
+                    "--raft.storage.dir in line 3 has a shell variable"]
+        for words in (("init", keys), ("issue", "seq-1", keys)):
+            assert c.run("pki", *words, program="conductorctl").returncode == 0
+        ca = (keys / "ca.crt").read_text()
+        c.settings.update(RAFT_BOOTSTRAP="true", CONSENSUS_TLS_CA=keys / "ca.crt",
+                          CONSENSUS_TLS_CERT=keys / "seq-1.crt", CONSENSUS_TLS_KEY=keys / "seq-1.key")
+        c.write("op_conductor_paused=true\nLOG_PID=true\n", RAFT_STORAGE_DIR=f"{c.dir}/$HOME")
+        check = c.check()
+        assert check.returncode == 0, check
+        with c.running(HOME="/nonexistent"):
+            wait_for("a leader", lambda: c.ctl("leader").returncode == 0)
+            assert (c.dir / "$HOME/seq-1").is_dir(), "the value was not taken literally"
+            for said in (check.stderr, c.logged(), *(c.ctl(word).stderr for word in ("doctor", "settings", "reload"))):
+                assert all(words in said for words in expected), said
+            (keys / "ca.crt").write_text(ca + textwrap.indent(ca, "  "))
+            c.write(RAFT_STORAGE_DIR=f"{c.dir}/$HOME")
+            assert "--consensus.tls.ca has an indented" in c.ctl("reload").stderr and "has an indented" in c.logged()
+            assert "sets nothing" not in c.ctl("doctor").stderr
+            (keys / "ca.crt").write_text(ca)
+            wait_for("the corrected file to be read", lambda: "indented" not in c.ctl("settings").stderr)
+            for words, code, cause in ((("remove", "SEQ-1", "--yes"), 0, "one is called seq-1"),
+                                       (("drain", "seq-9"), 1, "no member"),
+                                       (("drain", "seq-1\r"), 2, "carriage return")):
+                done = c.ctl(*words)
+                assert done.returncode == code and cause in done.stderr, done
+    print("what no shell expands is taken literally, with a warning wherever the settings are read")
+
+
 def service(name):
     """The variables of a Kubernetes service."""
     values = {"SERVICE_HOST": "10.0.0.1", "SERVICE_PORT": "8545", "SERVICE_PORT_RPC": "8545",
@@ -57,4 +90,5 @@ def kubernetes(bin_dir):
 
 
 if __name__ == "__main__":
-    sys.exit(run_cases({"command_lines": command_lines, "causes": causes, "kubernetes": kubernetes}, sys.argv))
+    sys.exit(run_cases({"command_lines": command_lines, "causes": causes,
+                        "literal_values": literal_values, "kubernetes": kubernetes}, sys.argv))

@@ -1,4 +1,5 @@
 /* Resolves which member a command is sent to, and fetches and polls the leader's status through the node at --rpc. */
+#include "rpcd/ctl/arguments.h"
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
@@ -127,6 +128,7 @@ int ctl_resolve_target(struct ctl_request *req)
     const bool can_wait = req->run == ctl_wait_ready;
     int code = ctl_call_status(can_wait ? NULL : stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &own);
     req->is_reached = code == CTL_OK;
+    arguments_check_member(req, own);
     if (code == CTL_OK && req->is_for_leader)
         code = resolve_leader(req, own);
     /* For `conductorctl wait-ready`, a missing member list is no error. The conductor may still be starting, and that

@@ -35,6 +35,7 @@ static void print_outcome(const char *node, const cJSON *result)
     }
     (void)print_list(node, "needs a restart: ", ", ", field_get(result, "needs_restart"));
     (void)print_list(node, "note: ", "; ", field_get(result, "notes"));
+    ctl_print_warnings(node, result);
 }
 
 static int reload_all(const struct ctl_request *req)

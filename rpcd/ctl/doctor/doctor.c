@@ -1,5 +1,6 @@
 /* Implements `conductorctl doctor`, which finds problems and says how to fix them. */
 #include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/ctl/arguments.h"
 
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
@@ -70,7 +71,8 @@ static void check_peer(struct doctor_report *r, const struct ctl_request *req, c
         }
         peer = ctl_status_from_json(call.result);
     } else {
-        (void)ctl_call_status(stderr, name_or_url, CALL_TIMEOUT_MS, &peer);
+        char rpc[CTL_RPC_SIZE];
+        (void)ctl_call_status(stderr, arguments_read_rpc(name_or_url, rpc), CALL_TIMEOUT_MS, &peer);
     }
     doctor_check_peer(r, status, REDACTED(SECRET_IN_URL, name_or_url), peer);
     ctl_status_free(peer);
@@ -118,6 +120,8 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
         } else {
             const struct call call = ask_member(req, m->name, "conductor_settings");
             m->answer = call.result;
+            if (!req->is_json)
+                ctl_print_warnings(m->name, m->answer);
             m->reason = call.reason;
             snprintf(m->problem, sizeof m->problem, "%s", call_cause(&call));
         }

@@ -124,6 +124,8 @@ int ctl_invite(const struct ctl_request *req)
 {
     const char *name = req->words[0], *dir = req->word_count > 1 ? req->words[1] : PKI_DIR;
     char address[CTL_RPC_SIZE];
+    if (!pki_check_name(name))
+        return CTL_USAGE;
     BIO *files[FILE_COUNT], *invitation = BIO_new(BIO_s_secmem());
     bool is_made = invitation != NULL && find_address(address, sizeof address);
     for (unsigned i = 0; i < FILE_COUNT; i++) {

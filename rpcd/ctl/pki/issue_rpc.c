@@ -91,8 +91,9 @@ int pki_issue_rpc(const char *name_and_hosts, const char *dir)
     /* Truncation is harmless here, because pki_check_name rejects a name that fills the buffer. */
     snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts);
     snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir); /* If this path is truncated, pki_build_paths rejects it. */
-    if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, hosts, sizeof hosts) ||
-        !pki_build_paths(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
+    if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, hosts, sizeof hosts))
+        return CTL_USAGE;
+    if (!pki_build_paths(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
         goto out;
     key = certificate_make_key();
     cert = key != NULL ? certificate_issue_for_hosts(name, hosts, key, ca.cert, ca.key) : NULL;

@@ -1,6 +1,7 @@
 #include "rpcd/ctl/pki/pki.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pem_file.h"
+#include "shared/base/utf8.h"
 
 #include <errno.h>
 #include <openssl/err.h>
@@ -44,7 +45,7 @@ void pki_close_ca(struct pki_ca *ca)
 bool pki_check_name(const char *name)
 {
     if (name[0] == '\0' || strpbrk(name, "/@ \t\r\n") != NULL || strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
-        strcmp(name, PKI_CA) == 0 || strlen(name) > CERTIFICATE_NAME_MAX) {
+        strcmp(name, PKI_CA) == 0 || strlen(name) > CERTIFICATE_NAME_MAX || !utf8_is_valid(name, strlen(name))) {
         fprintf(
             stderr,
             "conductorctl: '%s' cannot be the name in a certificate: give the --raft.server.id of the member, which "
@@ -57,8 +58,6 @@ bool pki_check_name(const char *name)
 
 X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key)
 {
-    if (!pki_check_name(name))
-        return NULL;
     X509 *cert = certificate_issue(name, key, ca->cert, ca->key);
     if (cert == NULL)
         fprintf(stderr, "conductorctl: cannot make a certificate for '%s': %s\n", name,
@@ -110,6 +109,8 @@ int ctl_pki_issue(const struct ctl_request *req)
     const char *name = req->words[0], *dir = req->word_count > 1 ? req->words[1] : PKI_DIR;
     if (strchr(name, ',') != NULL)
         return pki_issue_rpc(name, dir);
+    if (!pki_check_name(name))
+        return CTL_USAGE;
     struct pki_files files;
     struct pki_ca ca;
     bool is_written = false;

@@ -30,7 +30,7 @@ void pki_close_ca(struct pki_ca *ca);
  * success message by saying who needs the CA's certificate. */
 bool pki_make_ca(const char *dir, const char *title, const char *users);
 bool pki_check_name(const char *name);
-/* Validates a member's name and issues its certificate. Returns NULL on failure. */
+/* Issues a certificate for a name that pki_check_name has accepted. Returns NULL on failure. */
 X509 *pki_issue(const struct pki_ca *ca, const char *name, EVP_PKEY *key);
 /* Issues and writes a certificate for the RPC port. `name_and_hosts` has the form NAME,HOST[,HOST...]. Returns an exit
  * code. */

@@ -95,9 +95,11 @@ static int follow(char *const *urls, unsigned count, bool is_json)
 static int follow_given_urls(const struct ctl_request *req)
 {
     bool is_valid = req->is_follow;
-    for (unsigned i = 0; i < req->word_count; i++)
+    for (unsigned i = 0; i < req->word_count; i++) {
+        url_lower_scheme(req->words[i]);
         if (!url_is_websocket(req->words[i]))
             is_valid = false;
+    }
     if (is_valid)
         return follow(req->words, req->word_count, req->is_json);
     fprintf(stderr, "conductorctl: usage: conductorctl flashblocks --follow ws://HOST:PORT/ws...\n");

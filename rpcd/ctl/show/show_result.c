@@ -33,8 +33,23 @@ static void print_members(const cJSON *result)
     printf("version %" PRIu64 "\n", s.membership_version);
 }
 
+void ctl_print_warnings(const char *node, const cJSON *result)
+{
+    const cJSON *warning;
+    (void)fflush(stdout);
+    cJSON_ArrayForEach(warning, field_get(result, "warnings"))
+    {
+        if (!cJSON_IsString(warning))
+            continue;
+        field_sanitize(warning->valuestring, false);
+        fprintf(stderr, "conductorctl: warning: %s%s%s\n", node != NULL ? node : "", node != NULL ? ": " : "",
+                warning->valuestring);
+    }
+}
+
 static void print_settings(const cJSON *result)
 {
+    ctl_print_warnings(NULL, result);
     const cJSON *item;
     int width = 0;
     cJSON_ArrayForEach(item, field_get(result, "settings"))

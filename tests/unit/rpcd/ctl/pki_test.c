@@ -150,7 +150,7 @@ static void what_is_refused(void **state)
     struct pki_files files;
     (void)state;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        assert_int_equal(run("issue", names[i], other_dir), CTL_REFUSED);
+        assert_int_equal(run("issue", names[i], other_dir), CTL_USAGE);
     assert_true(pki_build_paths(other_dir, "\xff", &files));
     assert_int_equal(access(files.key, F_OK), -1);
     assert_int_equal(run("init", other_dir, NULL), CTL_REFUSED);

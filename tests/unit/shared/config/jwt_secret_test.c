@@ -45,9 +45,27 @@ static void files_of_all_kinds(void **state)
         for (uint8_t k = 0; k < JWT_SECRET_BYTES && rows[i].is_valid; k++)
             assert_int_equal(secret[k], k);
         if (!rows[i].is_valid)
-            assert_non_null(strstr(error, "openssl rand -hex 32"));
+            assert_non_null(strstr(error, "the execution client's JWT secret file"));
         if (strlen(rows[i].text) > 4)
             assert_null(strstr(error, rows[i].text)); /* a mistyped secret is a secret too */
+    }
+}
+
+static void the_advice_names_the_cause(void **state)
+{
+    static const char *const rows[][2] = {{"password", "openssl rand -hex 32"},
+                                          {"\"0x" DIGITS "\"", "quotes"},
+                                          {DIGITS "\xc2\xa0", "not ASCII"},
+                                          {"\xef\xbb\xbf" DIGITS, "BOM"}};
+    uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
+    char error[512];
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+        assert_int_equal(fd_write_all(fd, rows[i][0], strlen(rows[i][0])), 0);
+        fd_close(&fd);
+        assert_true(jwt_secrets_read(path, secrets, error, sizeof error) < 0);
+        assert_non_null(strstr(error, rows[i][1]));
     }
 }
 
@@ -80,6 +98,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_of_all_kinds),
+        cmocka_unit_test(the_advice_names_the_cause),
         cmocka_unit_test(a_pipe_without_a_writer_is_no_secret),
     };
     return cmocka_run_group_tests(tests, make_file, remove_file);
