@@ -9,14 +9,14 @@
 enum { PAYMENT_REQUIRED = 402, TOO_MANY_REQUESTS = 429, LIMIT_EXCEEDED = -32005 };
 
 /* Over HTTP, the status reveals a quota error. Over WebSocket there is no status, but Alchemy uses the JSON-RPC code
- * 429, and Infura -32005. The quota codes of other providers, such as QuickNode's -32007 and -32012, have different
- * meanings on other servers, so those errors are recognized by their message. */
+ * 429, and Infura -32005 or 402. The quota codes of other providers, such as QuickNode's -32007 and -32012, have
+ * different meanings on other servers, so those errors are recognized by their message. */
 int64_t l1_error_quota_code(const struct rpc_answer *a)
 {
     static const char *const PHRASES[] = {"rate limit", "rate exceeded", "request limit",  "too many requests",
                                           "quota",      "credits",       "capacity limit", "compute units"};
     bool is_quota = a->http_status == TOO_MANY_REQUESTS || a->http_status == PAYMENT_REQUIRED ||
-                    a->code == TOO_MANY_REQUESTS || a->code == LIMIT_EXCEEDED;
+                    a->code == TOO_MANY_REQUESTS || a->code == PAYMENT_REQUIRED || a->code == LIMIT_EXCEEDED;
     for (size_t i = 0; i < sizeof PHRASES / sizeof PHRASES[0] && a->code != 0; i++)
         if (strcasestr(a->text, PHRASES[i]) != NULL)
             is_quota = true;
