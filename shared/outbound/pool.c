@@ -73,7 +73,7 @@ static void on_message(void *ctx, const char *data, size_t len)
     outbound_set_state(p->call, OUTBOUND_DONE);
     detach_call(p);
     p->idle_since_ms = clock_mono_ms();
-    if (p->stream->output != NULL)
+    if (stream_has_unsent_message(p->stream))
         stream_fail(p->stream, -EIO, "the server answered before it had read everything");
 }
 

@@ -24,6 +24,7 @@
 struct stream_output {
     struct stream_output *next;
     size_t len, sent_bytes;
+    bool is_control; /* A WebSocket control frame. */
     uint8_t data[];
 };
 
@@ -147,7 +148,7 @@ void stream_queue(struct stream *s, enum wslay_opcode opcode, const void *data, 
         stream_fail(s, -EIO, "out of memory");
         return;
     }
-    *out = (struct stream_output){.len = len + 1};
+    *out = (struct stream_output){.len = len + 1, .is_control = wslay_is_ctrl_frame(opcode)};
     if (s->frames != NULL)
         out->len = frames_write(s->frames, opcode, data, len, out->data);
     else
@@ -158,6 +159,14 @@ void stream_send(struct stream *s, enum wslay_opcode opcode, const void *data, s
 {
     stream_queue(s, opcode, data, len);
     flush(s);
+}
+
+bool stream_has_unsent_message(const struct stream *s)
+{
+    for (const struct stream_output *out = s->output; out != NULL; out = out->next)
+        if (!out->is_control)
+            return true;
+    return false;
 }
 
 bool stream_is_drained(const struct stream *s)

@@ -56,6 +56,9 @@ void stream_send(struct stream *s, enum wslay_opcode opcode, const void *data, s
 void stream_queue(struct stream *s, enum wslay_opcode opcode, const void *data, size_t len);
 /* Ends the stream with an error. If the stream has already ended, the earlier reason is preserved. */
 void stream_fail(struct stream *s, int rc, const char *text);
+/* Returns whether part of a queued message is unsent. Control frames do not count, because a ping may arrive in the
+ * same read as a reply, and its pong is written only afterwards. */
+bool stream_has_unsent_message(const struct stream *s);
 /* Returns whether every received byte has been delivered as part of a complete message. */
 bool stream_is_drained(const struct stream *s);
 

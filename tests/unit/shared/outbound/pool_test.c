@@ -388,6 +388,38 @@ static void only_on_websocket(void **state)
     expect_end(fd);
 }
 
+static void control_frames_around_a_reply_keep_the_connection(void **state)
+{
+    /* Each row arrives in one read. 0x89 starts a ping, 0x8a a pong, and 0x01 and 0x80 the fragments of a message. */
+    static const char *const rows[] = {"\x89\x01?\x81\x02{}", "\x01\x01{\x89\x01?\x80\x01}", "\x81\x02{}\x89\x01?",
+                                       "\x8a\x01!\x01\x01{\x8a\x01!\x89\x01?\x80\x01}\x8a\x01!"};
+    struct outcome o;
+    (void)state;
+    const int fd = make_idle_one();
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        ask(&o, REQUEST, PATIENCE_MS);
+        write_bytes(read_request(fd, REQUEST), rows[i], strlen(rows[i]));
+        expect(&o, 0, 200, "{}");
+        expect_message(fd, WSLAY_PONG, "?");
+    }
+    (void)close(fd);
+}
+
+static void a_reply_to_a_partly_sent_request_ends_the_connection(void **state)
+{
+    struct outcome o;
+    char byte, *request = make_large((size_t)16 << 20); /* more than the socket buffers hold */
+    (void)state;
+    const int fd = make_idle_one();
+    ask(&o, request, PATIENCE_MS);
+    read_bytes(fd, &byte, 1);
+    answer(fd, "{}");
+    expect(&o, 0, 200, "{}");
+    (void)close(make_idle_one());
+    (void)close(fd);
+    free(request);
+}
+
 static void a_socket_of_another_user(void **state)
 {
     struct outcome o;
@@ -421,7 +453,9 @@ int main(void)
         OVER_BOTH(large_messages),
         OVER_BOTH(further_calls_wait_for_a_connection),
         OVER_BOTH(garbage),
+        OVER_BOTH(a_reply_to_a_partly_sent_request_ends_the_connection),
         OVER_WEBSOCKET(only_on_websocket),
+        OVER_WEBSOCKET(control_frames_around_a_reply_keep_the_connection),
         cmocka_unit_test_setup_teardown(a_socket_of_another_user, set_up, tear_down),
     };
     (void)signal(SIGPIPE, SIG_IGN);
