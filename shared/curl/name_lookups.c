@@ -16,6 +16,17 @@
  * worker's configuration. Any further names share the last name's counter. */
 #define NAMES_MAX 16
 
+/* From 8.20, libcurl runs the lookups of a multi handle in one pool of threads, and takes two threads for each: one for
+ * IPv4 and one for IPv6. The default of 20 threads would let one unanswered name hold up all others. The pool starts
+ * its threads on demand, so it may be as large as the limits of this module allow. */
+#define POOL_THREADS_MAX (2L * 2 * NAME_LOOKUPS_BATCH * NAMES_MAX)
+
+/* A program that was built with older headers may run with a newer libcurl, so it sets these options too. */
+#if LIBCURL_VERSION_NUM < 0x081400
+#define CURLMOPT_RESOLVE_THREADS_MAX (CURLOPTTYPE_LONG + 20)
+#define CURLMOPT_QUICK_EXIT (CURLOPTTYPE_LONG + 21)
+#endif
+
 struct name {
     struct url_server server;
     unsigned started_count; /* The lookups of this name in the current batch, up to NAME_LOOKUPS_BATCH. */
@@ -63,6 +74,13 @@ static int on_lookup(void *resolver, void *reserved, void *ctx)
     }
     name->started_count++;
     return 0;
+}
+
+void name_lookups_prepare(CURLM *multi)
+{
+    /* A libcurl before 8.20 rejects both options, and needs neither. */
+    (void)curl_multi_setopt(multi, CURLMOPT_RESOLVE_THREADS_MAX, POOL_THREADS_MAX);
+    (void)curl_multi_setopt(multi, CURLMOPT_QUICK_EXIT, 1L);
 }
 
 void name_lookups_limit(CURL *easy, const char *url)

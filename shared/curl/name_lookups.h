@@ -9,6 +9,9 @@
  * batches of this size, and at most about two batches may be pending for one name (see name_lookups.c). */
 #define NAME_LOOKUPS_BATCH 32
 
+/* Configures a multi handle so that the pending lookups of one name delay neither other names nor its cleanup. */
+void name_lookups_prepare(CURLM *multi);
+
 /* Configures a libcurl handle so that a request to `url` can end without waiting for its pending DNS lookup. If too
  * many lookups of that host name are pending, the request fails immediately with CURLE_COULDNT_RESOLVE_HOST. Call this
  * from one thread only. */

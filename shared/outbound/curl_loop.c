@@ -2,6 +2,8 @@
  * when the server closes them. */
 #include "shared/outbound/outbound_internal.h"
 
+#include "shared/curl/name_lookups.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -254,4 +256,5 @@ void curl_loop_attach(struct outbound *o)
     (void)curl_multi_setopt(o->multi, CURLMOPT_TIMERFUNCTION, set_timer);
     (void)curl_multi_setopt(o->multi, CURLMOPT_TIMERDATA, o);
     (void)curl_multi_setopt(o->multi, CURLMOPT_MAXCONNECTS, 2L * OUTBOUND_CONNECTIONS_MAX);
+    name_lookups_prepare(o->multi);
 }
