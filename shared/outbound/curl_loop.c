@@ -19,6 +19,7 @@ struct polled_socket {
     int fd, events;
     bool is_pooled; /* libcurl keeps the connection for reuse, so it is polled even while idle. */
     bool is_idle, reports_loss;
+    bool awaits_reuse; /* Unlike is_idle, this stays false while libcurl closes a connection after its last reply. */
 };
 
 static void schedule_wake(struct curl_transfer *t)
@@ -187,6 +188,7 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *s
     if (s == NULL)
         return 0;
     s->is_idle = what == CURL_POLL_REMOVE;
+    s->awaits_reuse = false;
     if (s->is_idle && !s->is_pooled && curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t) == CURLE_OK)
         schedule_wake(t);
     if (!s->is_idle)
@@ -211,7 +213,13 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
 
 static int close_socket(void *ctx, curl_socket_t fd)
 {
-    unwatch_socket(ctx, fd);
+    struct outbound *o = ctx;
+    struct polled_socket *s = *find_socket(o, fd);
+    /* A request that starts just after a server has crashed makes libcurl discard all idle connections to it, before
+     * the loop has polled them. Their loss must still be reported. */
+    if (o->is_driving && s != NULL && s->awaits_reuse && s->events != 0)
+        read_idle(s);
+    unwatch_socket(o, fd);
     return close(fd);
 }
 
@@ -242,6 +250,7 @@ void curl_loop_watch_pooled(const struct curl_transfer *t, bool reports_loss)
         poll_for(s, READ_EVENTS);
     }
     s->is_pooled = true;
+    s->awaits_reuse = s->is_idle;
     if (reports_loss && t->client->lost != NULL)
         s->reports_loss = true;
 }

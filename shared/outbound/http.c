@@ -17,6 +17,8 @@ static int on_connected(void *ctx, char *remote_ip, char *local_ip, int remote_p
     struct outbound_call *call = ctx;
     (void)remote_ip, (void)local_ip, (void)remote_port, (void)local_port;
     call->reply.was_sent = true;
+    if (!call->transfer.has_address) /* No socket was opened for this call. */
+        call->has_reused_connection = true;
     return CURL_PREREQFUNC_OK;
 }
 
@@ -35,6 +37,8 @@ static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 static void on_done(void *ctx, CURLcode code)
 {
     struct outbound_call *call = ctx;
+    const struct outbound *o = call->client;
+    const bool is_provider = outbound_find_endpoint(o, call->url)->is_provider;
     struct curl_header *header = NULL;
     long status = 0;
     (void)curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
@@ -45,10 +49,13 @@ static void on_done(void *ctx, CURLcode code)
         call->reply.status = (int)status;
         call->reply.body_len = call->received.len;
         call->reply.body = reply_buffer_detach(&call->received);
-        curl_loop_watch_pooled(&call->transfer, !outbound_find_endpoint(call->client, call->url)->is_provider);
+        curl_loop_watch_pooled(&call->transfer, !is_provider);
     } else if (call->reply.rc == 0) {
         curl_transfer_explain(&call->transfer, code, &call->reply);
     }
+    /* The call may have taken the last idle connection of a server that was exiting, which leaves none to watch. */
+    if (call->reply.rc == -ECONNRESET && call->has_reused_connection && !is_provider && o->lost != NULL)
+        o->lost(o->lost_ctx);
     outbound_set_state(call, OUTBOUND_DONE);
 }
 

@@ -99,7 +99,7 @@ int outbound_start(struct outbound *o, const struct outbound_request *request, o
 void outbound_cancel(struct outbound_call *call);
 
 /* Registers `lost` to be called when a server closes an idle connection, which reveals a crashed server before the next
- * request would. */
+ * request would. It is also called if an HTTP call reuses such a connection just then, and fails. */
 void outbound_watch(struct outbound *o, outbound_lost_fn lost, void *ctx);
 
 #endif

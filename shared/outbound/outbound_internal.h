@@ -55,10 +55,11 @@ struct outbound_call {
     void *ctx;
     /* This field is used only for WebSocket and IPC calls. */
     struct pooled_stream *stream;
-    /* The next three fields are used only for HTTP calls. */
+    /* The next four fields are used only for HTTP calls. */
     struct curl_transfer transfer;
     struct curl_slist *headers;
     struct reply_buffer received;
+    bool has_reused_connection;
     char url[];
 };
 

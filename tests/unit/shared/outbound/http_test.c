@@ -148,6 +148,36 @@ static void a_slow_provider_does_not_hide_a_crash(void **state)
     assert_int_equal(lost_count, 1);
 }
 
+static void a_new_call_does_not_hide_a_crash(void **state)
+{
+    (void)state;
+    (void)close(make_idle_connection(node_url));
+    ask(node_url, NEVER_MS); /* libcurl finds the connection closed before the loop polls it */
+    const int fd = accept_request();
+    assert_true(lost_count > 0);
+    SEND(fd, OK);
+    expect(0, 200);
+    lost_count = 0;
+    ask(node_url, NEVER_MS); /* the connection closes only after libcurl has reused it */
+    (void)close(read_request(fd));
+    (void)close(accept_request());
+    expect(-ECONNRESET, 0);
+    assert_true(lost_count > 0);
+}
+
+static void an_announced_close_is_no_crash(void **state)
+{
+    (void)state;
+    const int fd = make_idle_connection(node_url);
+    ask(node_url, NEVER_MS);
+    read_request(fd);
+    SEND(fd, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
+    (void)close(fd);
+    expect(0, 200);
+    test_loop_step(1);
+    assert_int_equal(lost_count, 0);
+}
+
 /* The kernel drops a SYN while the accept queue is full, as a firewall would. */
 static void an_abandoned_connection_attempt_leaves_nothing_behind(void **state)
 {
@@ -290,6 +320,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_abandoned_call_closes_its_connection),
         TEST(a_slow_provider_does_not_hide_a_crash),
+        TEST(a_new_call_does_not_hide_a_crash),
+        TEST(an_announced_close_is_no_crash),
         TEST(an_abandoned_connection_attempt_leaves_nothing_behind),
         TEST(an_unsolicited_reply_closes_its_connection),
         TEST(only_a_provider_may_compress_and_redirect),
