@@ -26,9 +26,10 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
     if (h->sequencer_active == NODE_NO)
-        empty_blocks_reset(&m->empty);
+        empty_blocks_reset(&m->empty.blocks);
+    h->empty_blocks = empty_blocks_count(&m->empty.blocks);
+    h->client.txpool = m->empty.txpool;
     h->client.may_restart_reset = client_has(h->client.kind, QUIRK_RESTARTS_RESET) && !m->first_reset.is_over;
-    h->empty_blocks = empty_blocks_count(&m->empty);
     h->is_full_check = full;
     h->sequence++;
     h->checked_mono_ns = now_ns;
@@ -54,6 +55,7 @@ struct monitor *monitor_new(struct outbound *h, const struct config_healthd *con
     m->config = config;
     m->health = health;
     m->ctx = ctx;
+    m->empty = (struct empty_blocks_watch){.outbound = h, .config = config};
     /* The node does not count as unhealthy before its first check. */
     m->page.last = (struct msg_health){
         .healthy = 1,
@@ -76,7 +78,7 @@ void monitor_free(struct monitor *m)
         return;
     round_cancel(m->round);
     round_cancel(m->liveness_round);
-    rpc_cancel(m->pool_call);
+    empty_blocks_watch_cancel(&m->empty);
     rpc_cancel(m->long_call);
     free(m);
 }

@@ -3,7 +3,7 @@
 #define OC_HEALTHD_CHECKS_MONITOR_INTERNAL_H
 
 #include "healthd/checks/client_watch.h"
-#include "healthd/checks/empty_blocks.h"
+#include "healthd/checks/empty_blocks_watch.h"
 #include "healthd/checks/first_reset.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/checks/node_facts.h"
@@ -18,9 +18,7 @@ struct monitor {
     struct node_facts facts;
     struct client_watch client;
     struct first_reset first_reset;
-    struct empty_blocks empty;
-    /* The txpool_status call. It is not part of a round, so that no health result waits for it. */
-    struct rpc_call *pool_call;
+    struct empty_blocks_watch empty;
     /* An extra call to op-node with a long timeout, which shows whether a silent op-node is overloaded or hangs. */
     struct rpc_call *long_call;
 

@@ -262,28 +262,6 @@ static void plan_recheck(struct monitor *m, uint64_t now_ns)
         m->next_full_ns = min_u64(m->next_full_ns, now_ns + pause_ms * MS_NS);
 }
 
-static void on_pool(void *ctx, const struct rpc_answer *a)
-{
-    struct monitor *m = ctx;
-    uint64_t pending;
-    m->pool_call = NULL;
-    if (a->rc == NODE_OK && rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "pending"), &pending) == 0)
-        empty_blocks_note_pool(&m->empty, pending);
-    else if (a->http_status != 0)
-        empty_blocks_note_rejection(&m->empty, clock_mono_ns());
-}
-
-static void sample_block(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
-{
-    const struct block_sample block = {.number = f->el_head.number,
-                                       .transactions = f->el_transactions,
-                                       .starts_epoch = f->el_head.number == f->status.epoch_start};
-    if (m->page.last.sequencer_active == NODE_YES && empty_blocks_note_block(&m->empty, &block, now_ns) &&
-        m->pool_call == NULL)
-        m->pool_call =
-            rpc_start(m->outbound, m->config->execution_rpc, "txpool_status", "[]", EMPTY_BLOCKS_POLL_MS, on_pool, m);
-}
-
 void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
@@ -325,7 +303,7 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
         plan_recheck(m, now_ns);
         if (f->admin_calls == 0 && f->check.sync.ok && !was_reachable) /* The next round may be allowed to ask. */
             m->full_wanted = true;
-        sample_block(m, f, now_ns);
+        empty_blocks_watch_note_check(&m->empty, f, now_ns);
         monitor_emit(m, true, now_ns);
         return;
     }

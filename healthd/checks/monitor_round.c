@@ -127,6 +127,7 @@ static void read_el_head(struct round_facts *f, const struct rpc_answer *a)
     f->el_number = f->el_head.number;
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &f->el_timestamp);
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "gasLimit"), &f->gas_limit);
+    (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "size"), &f->el_bytes);
     f->el_transactions = (uint64_t)cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(a->result, "transactions"));
 }
 

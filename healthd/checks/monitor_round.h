@@ -58,6 +58,7 @@ struct round_facts {
     struct block_id el_head;
     uint64_t el_timestamp, gas_limit; /* The timestamp and gas limit of el_head. */
     uint64_t el_transactions;         /* The number of transactions in el_head, or 0 if unknown. */
+    uint64_t el_bytes;                /* The size of el_head, or 0 if unknown. */
     uint64_t el_number;               /* The execution client's newest block number, or UINT64_MAX if unknown. */
     /* The following fields are set only after round_ask_identity or round_ask_ancestor. */
     unsigned identity_answers; /* How many identity calls got a result or a JSON-RPC error. */

@@ -68,6 +68,21 @@ static void check_engine(struct doctor_report *r, const struct conductor_status 
         doctor_pass(r, FINDING_ENGINE_UNUSABLE, "the Engine API accepts this conductor's JWT");
 }
 
+/* The finding is only advice, because the chain does not depend on the txpool API. */
+static void check_txpool(struct doctor_report *r, const struct conductor_status *s)
+{
+    if (s->client.txpool == TXPOOL_REJECTED)
+        doctor_advise(r, FINDING_TXPOOL_UNAVAILABLE,
+                      "add txpool to the execution client's --http.api or --ws.api. If --execution.rpc is rollup-boost "
+                      "or the Engine API's port, also set --healthcheck.execution-p2p-rpc-url to the client's own RPC",
+                      "the check for empty blocks is off, because the execution client does not serve txpool_status");
+    else if (s->client.txpool == TXPOOL_UNREACHABLE)
+        doctor_advise(r, FINDING_TXPOOL_UNAVAILABLE,
+                      "check that --execution.rpc or --healthcheck.execution-p2p-rpc-url reaches an RPC port of the "
+                      "execution client that serves the txpool API",
+                      "the check for empty blocks is off, because the last call of txpool_status failed");
+}
+
 /* Reports a hard fork that this release does not know. The finding is a warning until the fork activates. Afterwards it
  * is only advice, because a chain with custom forks would otherwise never pass doctor. */
 static void check_forks(struct doctor_report *r, const struct conductor_status *s)
@@ -183,6 +198,7 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
         return;
     check_kind(r, s);
     check_engine(r, s);
+    check_txpool(r, s);
     check_forks(r, s);
     check_fault(r, s);
     if (s->client.is_in_first_reset)

@@ -131,6 +131,7 @@ struct conductor_status {
         enum client_kind kind;
         enum client_fault fault;
         enum engine_state engine;
+        enum txpool_state txpool;
         bool is_managed, has_engine, is_in_first_reset, is_supernode;
         uint64_t gas_limit, block_bytes;
         struct status_block block;

@@ -253,6 +253,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->client.is_in_first_reset = flag(s, client, "first_reset");
     s->client.is_supernode = flag(s, client, "supernode");
     s->client.engine = status_value_of(NAMES_OF_ENGINE, text(s, client, "engine"), ENGINE_UNCHECKED);
+    s->client.txpool = status_value_of(NAMES_OF_TXPOOL, text(s, client, "txpool"), TXPOOL_UNCHECKED);
     s->client.gas_limit = number(s, client, "gas_limit");
     s->client.block_bytes = number(s, client, "block_bytes");
     s->client.block = block(s, client, "block");

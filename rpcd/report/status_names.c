@@ -53,6 +53,8 @@ static const char *const engine_states[] = {[ENGINE_UNCHECKED] = "",
                                             [ENGINE_UNREACHABLE] = "unreachable",
                                             [ENGINE_UNAUTHORIZED] = "unauthorized",
                                             [ENGINE_WRONG_API] = "wrong_api"};
+static const char *const txpool_states[] = {
+    [TXPOOL_UNCHECKED] = "", [TXPOOL_OK] = "ok", [TXPOOL_UNREACHABLE] = "unreachable", [TXPOOL_REJECTED] = "rejected"};
 static const char *const endpoint_states[] = {[L1_ENDPOINT_NONE] = "none",
                                               [L1_ENDPOINT_UNREACHABLE] = "silent",
                                               [L1_ENDPOINT_OTHER_CHAIN] = "other_chain",
@@ -98,6 +100,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(client_faults, value);
     case NAMES_OF_ENGINE:
         return PICK(engine_states, value);
+    case NAMES_OF_TXPOOL:
+        return PICK(txpool_states, value);
     case NAMES_OF_RECOVERY:
         return PICK(recovery_states, value);
     case NAMES_OF_GOSSIP:

@@ -14,6 +14,7 @@ enum status_enum {
     NAMES_OF_ENDPOINT,     /* The names of enum l1_endpoint. */
     NAMES_OF_CLIENT_FAULT, /* The names of enum client_fault. */
     NAMES_OF_ENGINE,       /* The names of enum engine_state. */
+    NAMES_OF_TXPOOL,       /* The names of enum txpool_state. */
     NAMES_OF_RECOVERY,     /* The names of enum recovery_state. */
     NAMES_OF_GOSSIP,       /* The names of enum gossip_state. */
     NAMES_OF_ATTEMPT,      /* The names of enum attempt_result. */

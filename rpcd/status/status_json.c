@@ -259,6 +259,7 @@ static void put_client(struct text *o, const struct msg_health *health, const st
              c->fault != CLIENT_FAULT_NONE ? c->block_bytes : 0);
     put_block(o, c->fault != CLIENT_FAULT_NONE, &c->block);
     put_unknown_fork(o, c->unknown_fork, health->unsafe_timestamp);
+    text_put(o, ",\"txpool\":\"%s\"", status_name_of(NAMES_OF_TXPOOL, c->txpool));
     text_put(o, ",\"engine\":\"%s\",\"first_reset\":%s,\"supernode\":%s}", status_name_of(NAMES_OF_ENGINE, c->engine),
              bool_text(c->is_in_first_reset != 0), bool_text(c->is_supernode != 0));
 }

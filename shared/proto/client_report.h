@@ -21,6 +21,9 @@ enum client_fault {
 /* The result of the last check of --engine.rpc. */
 enum engine_state { ENGINE_UNCHECKED, ENGINE_OK, ENGINE_UNREACHABLE, ENGINE_UNAUTHORIZED, ENGINE_WRONG_API };
 
+/* The result of the last call of txpool_status, without which healthd cannot warn about empty blocks. */
+enum txpool_state { TXPOOL_UNCHECKED, TXPOOL_OK, TXPOOL_UNREACHABLE, TXPOOL_REJECTED };
+
 struct hard_fork {
     char name[32];
     uint64_t time_s; /* The activation time, or 0 if there is no such fork. */
@@ -39,6 +42,7 @@ struct client_report {
     uint64_t silent_ms;    /* How long op-node has answered no call at all. */
     uint32_t has_engine;
     uint32_t engine; /* An enum engine_state. */
+    uint64_t txpool; /* An enum txpool_state. */
     /* For QUIRK_RESTARTS_RESET: the client cannot sequence yet, and an admin call may still delay it. */
     uint32_t is_in_first_reset, may_restart_reset;
     uint64_t is_supernode; /* --node.rpc names one of the chains of an op-supernode. */

@@ -1,4 +1,4 @@
-/* When empty blocks are a cause to warn, and how often the pool is polled. */
+/* When empty blocks are a cause to warn. empty_blocks_watch_test.c covers the inspection of transactions. */
 #include "healthd/checks/empty_blocks.h"
 #include "shared/base/time_limits.h"
 #include "tests/unit/testing.h"
@@ -37,8 +37,8 @@ static void test_which_sequences_warn(void **state)
         for (size_t i = 0; rows[row].blocks[i] != '\0'; i++) {
             const char kind = rows[row].blocks[i];
             number = kind == '<' ? 50 : number + (kind != '=');
-            const struct block_sample block = {number, kind == 'u' || kind == 'd' ? 3 : kind != '?', kind == 'd'};
-            if (empty_blocks_note_block(&e, &block, i * EMPTY_BLOCKS_POLL_MS * MS_NS))
+            const struct block_sample block = {number, kind == 'u' || kind == 'd' ? 3 : kind != '?', 0, kind == 'd'};
+            if (empty_blocks_note_block(&e, &block, NULL, i * EMPTY_BLOCKS_POLL_MS * MS_NS))
                 empty_blocks_note_pool(&e, (uint64_t)(rows[row].pool[i] - '0'));
         }
         if (empty_blocks_count(&e) != rows[row].count)
@@ -46,35 +46,10 @@ static void test_which_sequences_warn(void **state)
     }
 }
 
-static unsigned count_polls_in_ten_minutes(uint64_t transactions, bool is_rejected)
-{
-    struct empty_blocks e = {0};
-    unsigned polls = 0;
-    for (uint64_t second = 1; second <= 600; second++) {
-        const uint64_t now_ns = second * 1000 * MS_NS;
-        if (!empty_blocks_note_block(&e, &(struct block_sample){second, transactions, false}, now_ns))
-            continue;
-        polls++;
-        if (is_rejected)
-            empty_blocks_note_rejection(&e, now_ns);
-    }
-    assert_int_equal(empty_blocks_count(&e), 0);
-    return polls;
-}
-
-static void test_how_often_the_pool_is_polled(void **state)
-{
-    (void)state;
-    assert_int_equal(count_polls_in_ten_minutes(2, false), 0);
-    assert_int_equal(count_polls_in_ten_minutes(1, false), 60);
-    assert_int_equal(count_polls_in_ten_minutes(1, true), 2);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_which_sequences_warn),
-        cmocka_unit_test(test_how_often_the_pool_is_polled),
     };
     return cmocka_run_group_tests_name("empty blocks", tests, NULL, NULL);
 }

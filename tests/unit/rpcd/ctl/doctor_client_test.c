@@ -107,6 +107,20 @@ static void test_large_blocks_are_mentioned_where_gas_allows_them(void **state)
     }
 }
 
+static void test_a_missing_txpool_api_is_only_advice(void **state)
+{
+    struct client_report client = {.kind = CLIENT_OP_NODE, .has_engine = 1, .txpool = TXPOOL_OK};
+    (void)state;
+    look(&client, true, 0);
+    assert_int_equal(report.count, 1);
+    client.txpool = TXPOOL_REJECTED;
+    look(&client, true, 0);
+    expect_last(2, DOCTOR_OK, "empty blocks is off, because the execution client does not serve", "--http.api");
+    client.txpool = TXPOOL_UNREACHABLE;
+    look(&client, true, 0);
+    expect_last(2, DOCTOR_OK, "txpool_status failed", "--healthcheck.execution-p2p-rpc-url");
+}
+
 static void test_each_problem_has_a_fix(void **state)
 {
     static const struct {
@@ -152,6 +166,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_kind_says_what_cannot_hold),
         cmocka_unit_test(test_large_blocks_are_mentioned_where_gas_allows_them),
+        cmocka_unit_test(test_a_missing_txpool_api_is_only_advice),
         cmocka_unit_test(test_each_problem_has_a_fix),
         cmocka_unit_test(test_a_lost_origin_is_named_where_the_client_stays_on_it),
     };
