@@ -155,7 +155,7 @@ const struct flag flag_table[] = {
      "The node is unhealthy if the execution client has fewer peers than this.",
      FIELD_THAT(RELOADS | MATCHES, el_p2p_min_peer_count)},
     {"healthcheck.execution-p2p-rpc-url", FLAG_STRING, GROUP_HEALTH, NEED_NO, "URL", "",
-     "RPC URL for the execution client's peer check. Defaults to execution.rpc.", FIELD_THAT(URL_KEY, el_p2p_rpc)},
+     "RPC URL for the execution client's peer check, and for txpool_status if execution.rpc rejects that call. " "Defaults to execution.rpc.", FIELD_THAT(URL_KEY, el_p2p_rpc)},
     {"healthcheck.execution-p2p-check-api", FLAG_EL_API, GROUP_HEALTH, NEED_NO, "API", "net",
      "API for the execution client's peer check: net calls net_peerCount, and admin calls admin_peers.",
      FIELD(el_p2p_api)},
