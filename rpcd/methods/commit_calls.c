@@ -59,7 +59,7 @@ struct commits {
     uint64_t memfd_bytes;
     struct block_id refused; /* The block of the most recently refused commit. */
     uint64_t refused_ns;
-    uint64_t notified_ns; /* When MSG_COMMIT_REPEATED was last sent. */
+    uint64_t notified_ns; /* When MSG_FOLLOWER_COMMIT was last sent. */
     unsigned repeats;     /* The number of consecutive immediate retries of the refused block. */
 };
 
@@ -112,19 +112,6 @@ static void release(struct commit *c)
     free(c);
 }
 
-/* Tells the supervisor about a block that is refused again, because no admin call shows that a stopped sequencer is
- * still retrying its commit. */
-static void note_refusal(struct commits *cs, const struct block_id *block)
-{
-    const uint64_t now_ns = clock_mono_ns();
-    if (block_id_equal(block, &cs->refused) && now_ns >= cs->notified_ns + REPEAT_DELAY_NS) {
-        channels_notify_supervisor(cs->app->channels, MSG_COMMIT_REPEATED, &(struct msg_empty){0});
-        cs->notified_ns = now_ns;
-    }
-    cs->refused = *block;
-    cs->refused_ns = now_ns;
-}
-
 static void answer(struct commit *c, int rc, const char *text)
 {
     struct rpc_call *call = c->call;
@@ -142,7 +129,8 @@ static void answer(struct commit *c, int rc, const char *text)
             commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
         else
             failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
-        note_refusal(c->all, &c->record.block);
+        c->all->refused = c->record.block;
+        c->all->refused_ns = clock_mono_ns();
     }
     if (call != NULL && rc == 0)
         rpc_reply_null(call);
@@ -353,9 +341,23 @@ static struct commit *admit_commit(struct commits *cs, const struct http_request
     return c;
 }
 
+/* Tells the supervisor about a commit on a node that does not lead, because no admin call shows that a stopped
+ * sequencer is still retrying one. */
+static void note_follower_commit(struct commits *cs, uint64_t now_ns)
+{
+    struct page_consensus consensus;
+    if (now_ns < cs->notified_ns + REPEAT_DELAY_NS)
+        return;
+    if (status_read_leadership(&cs->app->status, &consensus) && consensus.state == RAFT_ROLE_LEADER)
+        return;
+    channels_notify_supervisor(cs->app->channels, MSG_FOLLOWER_COMMIT, &(struct msg_empty){0});
+    cs->notified_ns = now_ns;
+}
+
 static void start(struct commit *c)
 {
     struct commits *cs = c->all;
+    note_follower_commit(cs, c->stamps.parsed);
     metrics_count_commit_parsed(cs->app->metrics, c->stamps.parsed - c->stamps.body_complete);
     bool is_repeat =
         block_id_equal(&c->record.block, &cs->refused) && c->stamps.first_byte < cs->refused_ns + REPEAT_SOON_NS;

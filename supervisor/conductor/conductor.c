@@ -177,8 +177,8 @@ int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *
     case MSG_KILL_NODE:
         restart_node_on_failed_commit(c, msg->request_id);
         break;
-    case MSG_COMMIT_REPEATED:
-        conductor_on_repeated_commit(c);
+    case MSG_FOLLOWER_COMMIT:
+        conductor_on_follower_commit(c);
         break;
     case MSG_NOTE:
         events_note_admin(c, msg->body);

@@ -89,7 +89,7 @@ static inline struct situation conductor_situation(const struct conductor *c)
 /* ---- worker_updates.c ---- */
 void conductor_apply_leadership(struct conductor *c, struct leadership_change change);
 void conductor_on_health(struct conductor *c, const struct msg_health *h);
-void conductor_on_repeated_commit(struct conductor *c);
+void conductor_on_follower_commit(struct conductor *c);
 void conductor_on_node_result(struct conductor *c, const struct chan_msg *msg);
 void conductor_observe_sequencer(struct conductor *c, enum sequencer_observation observation);
 

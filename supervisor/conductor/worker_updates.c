@@ -99,10 +99,10 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
     sequencer_on_node(&c->sequencer, &changes);
 }
 
-void conductor_on_repeated_commit(struct conductor *c)
+void conductor_on_follower_commit(struct conductor *c)
 {
     struct facts *f = &c->facts;
-    f->node.repeated_commit_ns = f->now_ns;
+    f->node.follower_commit_ns = f->now_ns;
     /* The check calls admin_stopSequencer, which must not reach a sequencer that somebody else controls. */
     if (facts_repeats_commit(f) && f->node.sequencer == SEQUENCER_IDLE && facts_may_command(f) && !facts_is_manual(f))
         (void)conductor_send(c, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CHECK_WEDGED},

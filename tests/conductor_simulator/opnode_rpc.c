@@ -33,6 +33,8 @@ static void ask_client(struct opnode *o, uint64_t id, const char *method)
         return;
     if (request_is(method, "eth_syncing")) {
         answer_bool(w, id, o->syncing_until_ms > w->now_ms);
+    } else if (request_is(method, "txpool_status")) {
+        health_answer(w, id, "\"result\":{\"pending\":\"0x0\"}");
     } else if (request_is(method, "eth_blockNumber")) {
         answer_quantity(w, id, w->blocks[o->client_head].id.number);
     } else if (request_is(method, "eth_getBlockByNumber")) {
@@ -160,7 +162,7 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
         return;
     else if (o->foreign.is_on)
         opnode_answer_as_foreign(o, id, method);
-    else if (strncmp(method, "eth_", strlen("eth_")) == 0)
+    else if (strncmp(method, "eth_", strlen("eth_")) == 0 || request_is(method, "txpool_status"))
         ask_client(o, id, method);
     else if (request_is(method, "optimism_syncStatus"))
         tell_status(o, id);

@@ -53,21 +53,10 @@ static void end_refusal(struct host *h, int rc)
         tell(h, caller, rc);
 }
 
-static void note_refusal(struct host *h, uint32_t block)
-{
-    if (block == h->refused.block && h->world->now_ms >= h->refused.notified_ms + NOTIFY_AGAIN_MS) {
-        channel_send(h, RPC_TO_SUP, MSG_COMMIT_REPEATED, 0, &(struct msg_empty){0}, sizeof(struct msg_empty), -1);
-        h->refused.notified_ms = h->world->now_ms;
-    }
-    h->refused.block = block;
-}
-
 static void answer(struct rpc_commit *c, struct host *h, int rc)
 {
     bool is_awaited = !c->caller_gone && c->caller != 0;
     c->caller_gone = true;
-    if (is_awaited && rc != 0 && h->rpc.up)
-        note_refusal(h, c->block);
     if (is_awaited && rc != 0 && rc != OC_EGAP && h->rpc.up && h->sup_page.kills_node_on_refusal != 0)
         end_node_first(h, c->caller, rc);
     else if (is_awaited)
@@ -260,6 +249,15 @@ uint64_t rpc_due_ms(const struct host *h)
     return due_ms;
 }
 
+static void note_follower_commit(struct host *h)
+{
+    const bool leads = page_is_fresh(h) && h->cons_page.body.state == RAFT_ROLE_LEADER;
+    if (leads || h->world->now_ms < h->follower_commit_ms + NOTIFY_AGAIN_MS)
+        return;
+    channel_send(h, RPC_TO_SUP, MSG_FOLLOWER_COMMIT, 0, &(struct msg_empty){0}, sizeof(struct msg_empty), -1);
+    h->follower_commit_ms = h->world->now_ms;
+}
+
 void rpc_step(struct host *h)
 {
     struct letter *l;
@@ -281,6 +279,7 @@ void rpc_step(struct host *h)
             c->first_ns = now_ns(h);
             c->deadline_ns = c->first_ns + COMMIT_TIMEOUT_NS;
             c->hold_until_ns = c->first_ns + COMMIT_HOLD_NS;
+            note_follower_commit(h);
         }
         if (!c->is_sent)
             step(h, c);

@@ -256,11 +256,8 @@ struct host {
     struct {
         uint64_t caller, request_id; /* caller 0: there is none */
         int rc;
-    } refusal; /* waits until the supervisor has ended op-node */
-    struct {
-        uint32_t block;
-        uint64_t notified_ms;
-    } refused; /* the last block that rpcd has refused */
+    } refusal;                   /* waits until the supervisor has ended op-node */
+    uint64_t follower_commit_ms; /* when rpcd last sent MSG_FOLLOWER_COMMIT */
     uint8_t *ring;
     uint64_t next_request_id;
     struct channel channels[EDGE_COUNT];

@@ -97,7 +97,8 @@ static int execute(struct head *h, const struct block_ref *ref, const uint8_t *r
     if (rc == 0)
         rc = chain_add(s->chain, ref, record, len, via);
     /* op-node tries the payloads in its queue again and again, and so finds that they fit now. */
-    if (s->cfg.like->takes == TAKES_NEXT && rc == CHAIN_ADOPTED && chain_head(s->chain)->number > ref->number)
+    const bool has_queue = s->cfg.like->takes == TAKES_NEXT && !s->cfg.like->forgets_early_blocks;
+    if (has_queue && rc == CHAIN_ADOPTED && chain_head(s->chain)->number > ref->number)
         own = *chain_head(s->chain);
     h->is_apart = memcmp(chain_head(s->chain)->hash, own.hash, 32) != 0;
     return rc;
@@ -130,7 +131,8 @@ static bool takes(const struct head *h, const struct block_ref *ref)
 int head_take(struct head *h, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via)
 {
     struct sim *s = h->s;
-    if (s->cfg.like->takes == TAKES_NEXT && (!h->is_apart || ref->number > chain_head(s->chain)->number + 1))
+    const bool stays_aligned = !h->is_apart && !(s->cfg.like->forgets_early_blocks && takes(h, ref));
+    if (s->cfg.like->takes == TAKES_NEXT && (stays_aligned || ref->number > chain_head(s->chain)->number + 1))
         return chain_add(s->chain, ref, record, len, via);
     if (!takes(h, ref))
         return chain_has(s->chain, ref->number, ref->hash) ? CHAIN_KNOWN : CHAIN_CONFLICT;

@@ -46,6 +46,7 @@ static const struct quirks QUIRKS[] = {
         .has_not_leader_code = true,
         .restarts_first_reset = true,
         .rejects_max_safe_lag = true,
+        .forgets_early_blocks = true,
     },
 };
 

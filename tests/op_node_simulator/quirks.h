@@ -57,6 +57,7 @@ struct quirks {
     bool answers_timeout;       /* after request_max_ms it sends HTTP 408 instead */
     bool has_not_leader_code;   /* a start on a follower is error -32002 */
     bool restarts_first_reset;  /* it starts with two resets, and each admin call before their end adds one */
+    bool forgets_early_blocks;  /* only its execution client advances to a block that came before its parent */
     bool follows;               /* the switch "follow" is on */
 };
 

@@ -1,4 +1,5 @@
 """Plays for the quirks of base-consensus that docs/clients.md lists."""
+import functools
 import time
 
 import failures
@@ -11,6 +12,10 @@ FIRST_RESETS_MAX = 5  # its own, and one for each admin call that comes too earl
 STUCK_WATCH_S = 10
 HEADER_FIELDS = ("parentHash stateRoot receiptsRoot logsBloom gasLimit gasUsed timestamp extraData baseFeePerGas "
                  "withdrawals withdrawalsRoot blobGasUsed excessBlobGas").split()
+
+
+def is_ready(stack, n):
+    return (stack.ask(n, "conductor_status") or {}).get("ready_reason") == "ready"
 
 
 def slow_first_reset(stack, outcome, restarts_all):
@@ -27,6 +32,7 @@ def slow_first_reset(stack, outcome, restarts_all):
     if not failures.goes_on(outcome, nodes) or not outcome.wait_in_step():
         return
     if not restarts_all:
+        need("the follower to be ready", lambda: is_ready(stack, heir), outcome.patience_s)
         outcome.require(until(lambda: stack.transfer() is None, 20), "no transfer to the follower was accepted")
         if not failures.takes_over(stack, outcome, heir):
             return
@@ -52,10 +58,8 @@ def stuck_on_block(stack, outcome):
 
 def stuck_on_commit(stack, outcome):
     """an unmanaged former leader retries its rejected commit; it must not be ready, even with a new conductor"""
-    def is_ready():
-        return (stack.ask(old, "conductor_status") or {}).get("ready")
-
     old, followers = failures.begin(stack, outcome)
+    is_old_ready = functools.partial(is_ready, stack, old)
     stack.processes.freeze("con", old)
     went_on = failures.goes_on(outcome, followers)
     stack.processes.thaw("con", old)
@@ -64,11 +68,11 @@ def stuck_on_commit(stack, outcome):
     for conductor in "its conductor", "a new conductor":
         need(f"{conductor} to report the client",
              lambda: any(finding["code"] == "client_stuck" for finding in stack.problems(old)), 20, 0.5)
-        outcome.require(not until(is_ready, STUCK_WATCH_S), f"{conductor} reports that the node is ready")
+        outcome.require(not until(is_old_ready, STUCK_WATCH_S), f"{conductor} reports that the node is ready")
         stack.processes.kill("con", old)
         stack.start_machines([old])
-        outcome.require(not until(is_ready, 3, 0.05), "the node is ready while its conductor starts")
+        outcome.require(not until(is_old_ready, 3, 0.05), "the node is ready while its conductor starts")
     stack.processes.kill("node", old)
     stack.start_machines([old])
-    outcome.require(until(is_ready, outcome.patience_s), "the node is not ready after a restart of its client")
+    outcome.require(until(is_old_ready, outcome.patience_s), "the node is not ready after a restart of its client")
     failures.judge(stack, outcome, failures.FAILOVER_MAX_S)

@@ -336,8 +336,11 @@ bool facts_is_at_safe_lag(const struct facts *f)
 bool facts_repeats_commit(const struct facts *f)
 {
     const struct op_node *n = &f->node;
-    return op_node_has_quirk(n, QUIRK_REPEATS_REFUSED) && !cluster_is_led_here(&f->cluster) &&
-           n->repeated_commit_ns != 0 && f->now_ns < n->repeated_commit_ns + LIMIT_UNREACHABLE_MS * MS_NS;
+    /* While no leader is known, a running sequencer's commit can still succeed, because this node may be elected. */
+    const bool is_in_vain =
+        cluster_is_led_elsewhere(&f->cluster) || (!cluster_is_led_here(&f->cluster) && n->sequencer == SEQUENCER_IDLE);
+    return op_node_has_quirk(n, QUIRK_REPEATS_REFUSED) && is_in_vain && n->follower_commit_ns != 0 &&
+           f->now_ns < n->follower_commit_ns + LIMIT_UNREACHABLE_MS * MS_NS;
 }
 
 struct ownership facts_ownership(const struct facts *f)

@@ -167,7 +167,7 @@ void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation)
     n->incarnation = incarnation;
     n->is_checked = n->has_answered = false;
     n->last_head = n->last_el_head = (struct block_id){0};
-    n->el_rewound_until_ns = n->repeated_commit_ns = 0;
+    n->el_rewound_until_ns = n->follower_commit_ns = 0;
     /* A new op-node does not sequence, but it counts as idle only after it has confirmed that. */
     op_node_observe_sequencer(n, is_up ? OBSERVED_NODE_UP : OBSERVED_NODE_DOWN);
 }

@@ -173,7 +173,7 @@ static int on_sup(void *ctx, struct chan_msg *msg)
         f->is_running = true;
         return 0;
     case MSG_PEER_STATE:
-    case MSG_COMMIT_REPEATED:
+    case MSG_FOLLOWER_COMMIT:
         return 0;
     case MSG_KILL_NODE:
         f->end_request = msg->request_id;
