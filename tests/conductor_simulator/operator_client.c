@@ -106,7 +106,10 @@ void operator_put_clients_back(struct world *w)
     if (!w->like->keeps_lost_origins)
         return;
     uint32_t good = find_last_good(w, w->chain_head);
-    bool is_needed = good != w->chain_head && !operator_is_needless(w), is_done = true;
+    /* The clients leave blocks that L1 has replaced by themselves, when they derive the replacement. */
+    const bool is_origin_lost = !l1_has(w, w->l1.head, w->blocks[w->chain_head].origin);
+    const bool is_dead = w->like->takes == TAKES_ANY ? good != w->chain_head : is_origin_lost;
+    bool is_needed = is_dead && !operator_is_needless(w), is_done = true;
     /* Once one client has been rewound, the cluster discards the blocks, and the other clients are still on them. */
     for (struct host *h = w->hosts; good == w->chain_head && h < w->hosts + w->host_count; h++)
         if (w->like->takes != TAKES_ANY && h->sup.up && h->sup_page.ready_reason != READY_OK && !h->opnode.active)

@@ -47,9 +47,9 @@ bool operator_could_prove(const struct world *w, unsigned op_nodes, unsigned end
         return false;
     /* An endpoint must confirm an earlier origin. */
     bool has_good_origin = block_is_good(w, block_at(w, w->chain_head, earlier(w->first_number, head_number)));
-    if (w->like->keeps_lost_origins && w->like->takes != TAKES_ANY) /* No proof makes such a client rewind. */
+    if (w->like->keeps_lost_origins && w->like->takes != TAKES_ANY && is_origin_lost) /* No proof rewinds it. */
         return false;
-    if (w->like->keeps_lost_origins)
+    if (w->like->takes == TAKES_ANY)
         op_nodes = 0;
     can_show &= w->like->after_failed_commit == FAILED_SEALS_AGAIN; /* the others do not bear a refused commit */
     return (op_nodes > half && (!is_origin_lost || (can_show && !leaves_no_trace(w)))) ||

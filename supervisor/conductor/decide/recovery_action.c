@@ -186,7 +186,10 @@ static struct recovery_action choose_for_client_rewound_by_replay(const struct r
 
 static struct recovery_action choose_for_client_rewound_by_operator(const struct recovery_action_input *in)
 {
-    if (in->position == POSITION_ON_ORPHANED || in->position == POSITION_ON_DISCARDED)
+    if (in->position == POSITION_ON_ORPHANED)
+        return (struct recovery_action){
+            .method = RECOVER_BY_WAITING, .reason = reason_on_orphaned(in), .must_stop = true};
+    if (in->position == POSITION_ON_DISCARDED)
         return (struct recovery_action){.method = RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH, .must_stop = true};
     return choose_for_self_rewinding_client(in);
 }
