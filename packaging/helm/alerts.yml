@@ -1,1 +1,463 @@
-../prometheus/op-conductor-alerts.yml
+# Alerts on the metrics of op-conductor (docs/metrics.md). The runbook annotation of each alert points into the manual.
+#
+# Scrape each cluster under its own job, at least every 30 s. "critical" means that users are affected or are about to be.
+# Planned work raises no fault alert. docs/alerts.md explains both rules.
+groups:
+  - name: op-conductor
+    rules:
+      # This series exists only during a halt. It fires OpConductorHalted and suppresses the alerts that a halt would cause.
+      # At least half of the members must report the halt, because a partitioned member may not know that it has ended.
+      # The second operand of "or" covers releases without op_conductor_halted.
+      - record: job:op_conductor_halted
+        expr: count by (job) (avg by (job) (op_conductor_halted) >= 0.5 or (min by (job) (op_conductor_paused) == 1 and sum by (job) (op_conductor_sequencing) < 1))
+
+      # Heads stay stale after a halt or a stall, until the sequencer has built the missed blocks.
+      - record: job:op_conductor_halted_or_catching_up
+        expr: group by (job) (max_over_time(job:op_conductor_halted[1m]) or (delta(op_conductor_node_unsafe_lag_seconds[1m]) < -10 and op_conductor_sequencing == 1))
+
+      # While the Go op-conductor is in charge, this cluster has no blocks, and the chain does not depend on its leader.
+      - record: job:op_conductor_shadowing
+        expr: min by (job) (op_conductor_shadowing) == 1
+
+      # This series exists while a new chain waits for its genesis time. The lag is also 0 for an op-node without a head, but
+      # that node is not healthy.
+      - record: job:op_conductor_awaits_genesis
+        expr: group by (job) (op_conductor_node_unsafe_head_number == 0 and op_conductor_node_unsafe_lag_seconds == 0 and op_conductor_healthy == 1) unless on (job) op_conductor_unsafe_head_number > 0
+
+      # 1 for every job that has ever had a conductor. The rule reads its own result, so a cluster whose targets have vanished
+      # is remembered for as long as the outage lasts. An operator's job:op_conductor_retired series ends that (docs/alerts.md).
+      - record: job:op_conductor_expected
+        expr: group by (job) (op_conductor_up) or 0 * group by (job) (job:op_conductor_retired) or group by (job) (last_over_time(job:op_conductor_expected[1d]) == 1)
+
+      # Members up to release 0.2.0 do not say whether they follow a leader, but a rising consensus head suggests it. A head
+      # also rises when a restarted member reads its log, so this evidence does not count while most targets are down.
+      - record: job:op_conductor_old_member_advances
+        expr: group by (job) ((delta(op_conductor_unsafe_head_number[15s]) > 0 or idelta(op_conductor_unsafe_head_number[2m]) > 0) and op_conductor_unsafe_head_number unless op_conductor_following) unless avg by (job) (up) < 0.5
+
+      # The second operand estimates the number for releases up to 0.2.0.
+      - record: job:op_conductor_failovers:increase10m
+        expr: round(sum by (job) (increase(op_conductor_failovers_total[10m])) or max by (job) (changes(op_conductor_raft_term[10m])) - sum by (job) (increase(op_conductor_requested_transfers_total{success="true"}[10m])))
+
+      # A managed op-node has two minutes to answer after a requested restart, as in conductorctl node restart --rolling.
+      - record: instance:op_conductor_node_restarting
+        expr: group by (job, instance) (op_conductor_worker_up{worker="op-node"} == 0 and increase(op_conductor_worker_failures_total[3m]) == 0 and (max_over_time(op_conductor_worker_up[2m]) == 1 or increase(op_conductor_worker_restarts_total[2m]) > 0))
+
+      # Nodes whose clients an operator has taken out of service.
+      - record: instance:op_conductor_maintenance
+        expr: group by (job, instance) (op_conductor_drained == 1 or op_conductor_node_stopped == 1 or op_conductor_removed == 1 or instance:op_conductor_node_restarting)
+
+      # A member that has sent nothing since this conductor started has no contact age, so the uptime stands in for it.
+      - record: instance_server:op_conductor_silence_seconds
+        expr: op_conductor_peer_contact_age_seconds or 0 * op_conductor_peer_queued_bytes + ignoring (server) group_left () (time() - process_start_time_seconds)
+
+      # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
+      # Replace job!="" to restrict this copy of the alert to one cluster.
+      - alert: OpConductorClusterDown
+        expr: job:op_conductor_expected{job!=""} == 1 unless on (job) op_conductor_up or (group by (job) (up{job!="",job=~".*conductor.*"} and up{job=~".*conductor.*"} offset 3m) unless on (job) max_over_time(up{job=~".*conductor.*"}[1d]) == 1 unless on (job) job:op_conductor_retired)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No conductor of {{ $labels.job }} can be scraped"
+          description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
+          runbook: docs/runbooks.md#opconductorclusterdown
+
+      - alert: OpConductorHalted
+        expr: job:op_conductor_halted
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "The chain of {{ $labels.job }} is halted"
+          description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
+          runbook: docs/runbooks.md#opconductorhalted
+
+      # A drained or removed node may be down for 30 minutes. A drained one still counts towards the quorum.
+      - alert: OpConductorGone
+        expr: (up{job=~".*conductor.*"} == 0 or up == 0 and on (job) job:op_conductor_expected == 1) unless on (job, instance) (last_over_time(op_conductor_drained[30m]) == 1 or last_over_time(op_conductor_removed[30m]) == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped"
+          description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
+          runbook: docs/runbooks.md#opconductorgone
+
+      # The followers vouch for a leader that Prometheus cannot scrape.
+      - alert: OpConductorNoLeader
+        expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.job }} has no leader"
+          description: "No block can be committed. An election takes about a second, so quorum is probably lost."
+          runbook: docs/runbooks.md#opconductornoleader
+
+      - alert: OpConductorTwoLeaders
+        expr: sum by (job) (op_conductor_leader) > 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.job }} reports {{ $value }} leaders"
+          description: "The job scrapes two clusters, which may be a split brain, or several consecutive scrapes coincided with leadership transfers."
+          runbook: docs/runbooks.md#opconductortwoleaders
+
+      - alert: OpConductorNobodySequences
+        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.job }} has no active sequencer"
+          description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
+          runbook: docs/runbooks.md#opconductornobodysequences
+
+      - alert: OpConductorTwoSequence
+        expr: sum by (job) (op_conductor_sequencing) > 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Cluster {{ $labels.job }} has {{ $value }} active sequencers"
+          description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
+          runbook: docs/runbooks.md#opconductortwosequence
+
+      # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
+      - alert: OpConductorHeadStandsStill
+        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m]) unless on (job) job:op_conductor_shadowing
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "The chain of {{ $labels.job }} is stalled"
+          description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
+          runbook: docs/runbooks.md#opconductorheadstandsstill
+
+      - alert: OpConductorBlocksNotPublished
+        expr: max by (job) (op_conductor_blocks_not_published) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The blocks of {{ $labels.job }} are not published"
+          description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
+          runbook: docs/runbooks.md#opconductorblocksnotpublished
+
+      - alert: OpConductorGossipMissing
+        expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1 unless on (job, instance) instance:op_conductor_maintenance
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "op-node on {{ $labels.instance }} receives no blocks by gossip"
+          description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
+          runbook: docs/runbooks.md#opconductorgossipmissing
+
+      - alert: OpConductorPublishingSuspected
+        expr: op_conductor_publishing_suspected == 1 unless on (job) op_conductor_blocks_not_published == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is suspected of not publishing its blocks"
+          description: "While it led, no follower received its blocks by gossip. Check its signer and its peers before it leads again."
+          runbook: docs/runbooks.md#opconductorpublishingsuspected
+
+      - alert: OpConductorEmptyBlocks
+        expr: max by (job) (op_conductor_empty_blocks) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.job }} builds empty blocks"
+          description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
+          runbook: docs/runbooks.md#opconductoremptyblocks
+
+      - alert: OpConductorFutureBlocks
+        expr: increase(op_conductor_future_blocks_rejected_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejected blocks with future timestamps"
+          description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
+          runbook: docs/runbooks.md#opconductorfutureblocks
+
+      - alert: OpConductorSafeHeadStandsStill
+        expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The safe head of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its unsafe head"
+          description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
+          runbook: docs/runbooks.md#opconductorsafeheadstandsstill
+
+      - alert: OpConductorL1StandsStill
+        expr: op_conductor_node_l1_lag_seconds > 180 unless on (job, instance) instance:op_conductor_maintenance
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The L1 head of op-node on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
+          runbook: docs/runbooks.md#opconductorl1standsstill
+
+      - alert: OpConductorSequencerDrift
+        expr: op_conductor_node_l1_lag_seconds > 900 and op_conductor_sequencing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The L1 head of sequencer {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
+          runbook: docs/runbooks.md#opconductorsequencerdrift
+
+      - alert: OpConductorForked
+        expr: max by (job) (op_conductor_forked_members) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The op-nodes of {{ $labels.job }} are on different forks"
+          description: "The cause can be an invalid block, or an L1 reorg that some op-nodes have not seen. `conductorctl doctor` names the nodes."
+          runbook: docs/runbooks.md#opconductorforked
+
+      - alert: OpConductorUnsafeReorg
+        expr: max by (job) (increase(op_conductor_rewinds_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Unsafe reorg: cluster {{ $labels.job }} discarded committed blocks"
+          description: "The chain continues from an older block. The log line `Gave up blocks of the unsafe chain` and `conductorctl events` show the blocks and the reason."
+          runbook: docs/runbooks.md#opconductorunsafereorg
+
+      - alert: OpConductorBlockRefused
+        expr: max by (job) (op_conductor_refused_block_number) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Most op-nodes of {{ $labels.job }} reject block {{ $value }}"
+          description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
+          runbook: docs/runbooks.md#opconductorblockrefused
+
+      - alert: OpConductorReorgUnproven
+        expr: max by (job) (op_conductor_unproven_reorg) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The chain of {{ $labels.job }} is stalled by an unconfirmed L1 reorg"
+          description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
+          runbook: docs/runbooks.md#opconductorreorgunproven
+
+      - alert: OpConductorStateMismatch
+        expr: op_conductor_state_mismatches_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The replicated state of {{ $labels.instance }} failed a consistency check"
+          description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
+          runbook: docs/runbooks.md#opconductorstatemismatch
+
+      - alert: OpConductorL1EndpointUseless
+        expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The L1 endpoint of {{ $labels.instance }} is unusable (state: {{ $labels.state }})"
+          description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
+          runbook: docs/runbooks.md#opconductorl1endpointuseless
+
+      - alert: OpConductorL1EndpointBehind
+        expr: op_conductor_l1_endpoint_lag_blocks > 5 unless op_conductor_l1_endpoint_lag_seconds <= 30
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The L1 endpoint of {{ $labels.instance }} is {{ $value }} blocks behind"
+          description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
+          runbook: docs/runbooks.md#opconductorl1endpointbehind
+
+      - alert: OpConductorKeptBlocksCapped
+        expr: op_conductor_kept_capped == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has reached its payload retention cap"
+          description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
+          runbook: docs/runbooks.md#opconductorkeptblockscapped
+
+      - alert: OpConductorNoSpare
+        expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted_or_catching_up
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.job }} has no ready failover target"
+          description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
+          runbook: docs/runbooks.md#opconductornospare
+
+      - alert: OpConductorUnhealthy
+        expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted_or_catching_up unless on (job, instance) instance:op_conductor_maintenance
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "op-node on {{ $labels.instance }} is unhealthy"
+          description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
+          runbook: docs/runbooks.md#opconductorunhealthy
+
+      - alert: OpConductorPeerLost
+        expr: instance_server:op_conductor_silence_seconds > 5 unless (instance_server:op_conductor_silence_seconds < 1800 and op_conductor_peer_drained == 1) unless on (job, instance) op_conductor_removed == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Member {{ $labels.server }} has been unreachable from {{ $labels.instance }} for {{ $value | humanizeDuration }}"
+          description: "The member is down, or there is a network partition. Another failure may lose quorum."
+          runbook: docs/runbooks.md#opconductorpeerlost
+
+      # A failover hides this fault from users. If there is none, the alerts about the chain page.
+      - alert: OpConductorWorkerDown
+        expr: op_conductor_worker_up{worker!~"relay|op-node"} == 0 or (op_conductor_worker_up{worker="op-node"} == 0 unless on (job, instance) instance:op_conductor_maintenance)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "Process {{ $labels.worker }} on {{ $labels.instance }} is down"
+          description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
+          runbook: docs/runbooks.md#opconductorworkerdown
+
+      # Releases up to 0.2.0 count only restarts, including requested ones.
+      - alert: OpConductorWorkerRestarted
+        expr: (increase(op_conductor_worker_failures_total[10m]) or increase(op_conductor_worker_restarts_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Process {{ $labels.worker }} on {{ $labels.instance }} exited and was restarted"
+          description: "`conductorctl events` shows the exit reason and the last output."
+          runbook: docs/runbooks.md#opconductorworkerrestarted
+
+      - alert: OpConductorLeadershipUnsettled
+        expr: changes(op_conductor_raft_term[10m]) > 3 unless on (job) job:op_conductor_failovers:increase10m <= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} saw {{ $value }} Raft term changes in ten minutes"
+          description: "Leadership is flapping. Likely causes are packet loss, a slow disk, CPU saturation, or an election timeout that is too short for the network."
+          runbook: docs/runbooks.md#opconductorleadershipunsettled
+
+      - alert: OpConductorCommitsFail
+        expr: increase(op_conductor_commits_failed_total[5m]) > 3 unless on (job) max_over_time(job:op_conductor_halted[5m])
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanize }} commits failed on {{ $labels.instance }} in five minutes"
+          description: "The log line `Commit failed` names each block and the reason."
+          runbook: docs/runbooks.md#opconductorcommitsfail
+
+      - alert: OpConductorCommitsSlow
+        expr: histogram_quantile(0.99, sum by (job, le) (rate(op_conductor_commit_duration_seconds_bucket[5m]))) > 0.25
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The p99 commit latency of {{ $labels.job }} is {{ $value | humanizeDuration }}"
+          description: "op-node times out after one second. op_conductor_commit_stage_duration_seconds shows the latency of each stage."
+          runbook: docs/runbooks.md#opconductorcommitsslow
+
+      - alert: OpConductorDiskBehind
+        expr: op_conductor_raft_last_index - op_conductor_raft_durable_index > 8
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is {{ $value }} Raft entries behind"
+          description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
+          runbook: docs/runbooks.md#opconductordiskbehind
+
+      - alert: OpConductorNoSnapshot
+        expr: changes(op_conductor_raft_snapshot_index[5m]) == 0 and op_conductor_raft_applied_index > op_conductor_raft_snapshot_index
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has written no Raft snapshot for ten minutes"
+          description: "The Raft log grows without snapshots. On a full disk, the node stops storing blocks once its preallocated log files fill up, which can stall the chain. The log line `Cannot write a snapshot now` gives the reason."
+          runbook: docs/runbooks.md#opconductornosnapshot
+
+      - alert: OpConductorCertificateExpires
+        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The mTLS certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
+          description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files. No restart is needed."
+          runbook: docs/runbooks.md#opconductorcertificateexpires
+
+      - alert: OpConductorRpcCertificateExpires
+        expr: 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 14 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The RPC certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
+          description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
+          runbook: docs/runbooks.md#opconductorrpccertificateexpires
+
+      # The certificates of a cluster are usually issued together, so they also expire together.
+      - alert: OpConductorCertificateExpiryImminent
+        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 6 * 3600 or 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 6 * 3600
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} is valid only until {{ $value | humanizeTimestamp }}"
+          description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
+          runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
+
+      - alert: OpConductorNoFlashblocks
+        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis unless on (job) job:op_conductor_shadowing
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Leader {{ $labels.instance }} is not relaying flashblocks"
+          description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
+          runbook: docs/runbooks.md#opconductornoflashblocks
+
+      - alert: OpConductorFlashblocksSourceDown
+        expr: op_conductor_flashblocks_source_down == 1 unless on (job, instance) instance:op_conductor_maintenance
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is disconnected from its flashblocks source"
+          description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
+          runbook: docs/runbooks.md#opconductorflashblockssourcedown
+
+      - alert: OpConductorPaused
+        expr: op_conductor_paused == 1 unless on (job) job:op_conductor_halted
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been paused for 30 minutes"
+          description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
+          runbook: docs/runbooks.md#opconductorpaused
+
+      - alert: OpConductorDrained
+        expr: op_conductor_drained == 1
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been drained for two hours"
+          description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
+          runbook: docs/runbooks.md#opconductordrained
+
+      - alert: OpConductorStopped
+        expr: op_conductor_stopped == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} was stopped by conductor_stop"
+          description: "The node still votes, but will not sequence until its service is restarted."
+          runbook: docs/runbooks.md#opconductorstopped
+
+      - alert: OpConductorNodeStopped
+        expr: op_conductor_node_stopped == 1 unless op_conductor_drained == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "op-node on {{ $labels.instance }} has been stopped for 30 minutes"
+          description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
+          runbook: docs/runbooks.md#opconductornodestopped
+
+      - alert: OpConductorOverridden
+        expr: op_conductor_leader_overridden == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A leader override is active on {{ $labels.instance }}"
+          description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
+          runbook: docs/runbooks.md#opconductoroverridden
+
+      - alert: OpConductorVersionsDiffer
+        expr: count by (job) (count by (job, version) (op_conductor_info)) > 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.job }} runs {{ $value }} versions of op-conductor"
+          description: "A rolling upgrade or rollback may be unfinished."
+          runbook: docs/runbooks.md#opconductorversionsdiffer
+
+      - alert: OpConductorLogLost
+        expr: increase(op_conductor_log_lines_dropped_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} dropped log lines"
+          description: "The log collector reads too slowly, and the conductor drops lines instead of blocking."
+          runbook: docs/runbooks.md#opconductorloglost
