@@ -43,7 +43,6 @@ metadata:
 rules:
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [op-conductor], verbs: [get, patch]}
-  - {apiGroups: [apps], resources: [statefulsets/status], resourceNames: [op-conductor], verbs: [patch]}
   - apiGroups: [""]
     resources: [pods]
     resourceNames: [op-conductor-0, op-conductor-1, op-conductor-2, op-conductor-3, op-conductor-4]
@@ -196,9 +195,21 @@ spec:
                   echo "The Kubernetes API's CA is missing. Set rollout.apiCaConfigMap to a ConfigMap that has it as ca.crt."
                   exit 1
               fi
-              conductorctl help rollout guard 2> /dev/null | grep -q STATEFULSET && exec conductorctl rollout guard op-conductor
-              echo "This image has no rollout guard. Set rollout.image to op-conductor 0.3.0 or later."
-              exit 1
+              if ! conductorctl help rollout guard 2> /dev/null | grep -q STATEFULSET; then
+                  echo "This image has no rollout guard. Set rollout.image to op-conductor 0.4.0 or later."
+                  exit 1
+              fi
+              if ! conductorctl help rollout guard | grep -q OnDelete; then
+                  echo "This image's guard needs rollout.patchStatus: true. Or set rollout.image to op-conductor 0.4.0 or later."
+                  exit 1
+              fi
+              exec conductorctl rollout guard op-conductor
+          # The guard is unready while a held update could look complete, so that helm --wait, Flux and Argo CD keep waiting.
+          readinessProbe:
+            exec: {command: [test, "!", -e, /run/rollout/unfinished]}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 1
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -206,8 +217,11 @@ spec:
             capabilities: {drop: [ALL]}
           terminationMessagePolicy: FallbackToLogsOnError
           resources: {"limits":{"memory":"128Mi"},"requests":{"cpu":"10m","memory":"16Mi"}}
-          volumeMounts: [{name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}]
+          volumeMounts:
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+            - {name: run, mountPath: /run/rollout}
       volumes:
+        - {name: run, emptyDir: {medium: Memory}}
         - name: account
           projected:
             sources:
@@ -225,7 +239,7 @@ spec:
   serviceName: op-conductor
   replicas: 3
   minReadySeconds: 5
-  # Starts all pods at once, because one pod alone has no majority and never gets ready. Updates still go one by one.
+  # Starts all pods at once, because one pod alone has no majority and never gets ready.
   podManagementPolicy: Parallel
   # Do not set updateStrategy: applying it would overwrite the partition, with which the guard holds a rollout.
   selector:

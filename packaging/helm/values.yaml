@@ -31,13 +31,14 @@ volumeMounts: []
 # http://op-node-$(POD_INDEX):9545. The chart names the containers and configures op-node to use the conductor.
 # A URL may also be ws://, wss:// or the path of a mounted IPC socket.
 # Do not add a startupProbe to them, because it would delay the start of the conductor.
+# The conductor uses the pod's ports 7300, 8547 and 50050. op-node's metrics also default to 7300, so give it --metrics.port.
 opNode:
   url: http://127.0.0.1:9545
   container: {}
 execution:
   url: http://127.0.0.1:8545
   container: {}
-# These run to completion before the clients start, for example geth init.
+# These run to completion before the clients start, for example to download a snapshot.
 initContainers: []
 # Sidecars such as rollup-boost. They start between the execution client and op-node, and stop after the leadership transfer.
 extraContainers: []
@@ -108,8 +109,12 @@ rollout:
   # Refuses an upgrade or rollback unless op-conductor --check accepts its settings.
   check: true
   # Holds a rollout while it would endanger the quorum. This creates a Deployment and Roles in the namespace.
+  # Without it, Kubernetes 1.37 replaces all pods that are paused, unready or only just ready at once.
   guard: true
-  # The image of the guard, which defaults to image. It must be 0.3.0 or later.
+  # Lets the guard patch the StatefulSet's status, so that it never needs OnDelete. A namespace's admin cannot grant this.
+  # With null, the guard gets the right only if it has it already, or if its image has a tag of 0.3.
+  patchStatus: null
+  # The image of the guard, which defaults to image. It must be 0.3.0 or later, and 0.4.0 or later on Kubernetes 1.37.
   image: ""
   # How long each hook may take, including the image pull.
   timeoutSeconds: 180

@@ -354,7 +354,8 @@ const struct command command_table[] = {
     {"rollout guard", "STATEFULSET", 1, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_rollout_guard,
      .summary = "preserve the quorum during Kubernetes rollouts",
      .description = "Holds the rollout of the StatefulSet while stopping a pod would endanger the quorum, and gives "
-                    "an update to the unready pods first. The Helm chart runs this command in a Deployment.",
+                    "an update to the unready pods first. If it may not patch the StatefulSet's status, it switches to "
+                    "the OnDelete strategy for that. The Helm chart runs this command in a Deployment.",
      .risks = "The command deletes outdated pods. If it ends during a hold, the rollout remains held.",
      .examples = "conductorctl rollout guard op-conductor", .manual = "containers.md#the-rollout-guard"},
     {"rollout prepare", "STATEFULSET COUNT", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT,

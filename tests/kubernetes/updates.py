@@ -4,12 +4,12 @@ import re
 import time
 
 from plays import delete, form, lead, stop_all
-from release import CHART, NAME, PODS, ROOT, SET, Failure, require, run, simulator
+from release import CHART, NAME, PODS, ROOT, SELECTOR, SET, Failure, require, run, simulator
 
 # Kubernetes or the guard would have replaced another pod by then.
 HELD_S = 25
-# The first chart, and that of 0.2.0.
-EARLIER_CHARTS = ("c445d151", "dec5e6c")
+FIRST_CHART, CHART_0_2, CHART_0_3 = "c445d151", "dec5e6c", "4b93008"
+AS_ADMIN = "--kube-as-user=operator"
 
 
 def uids(r, pods=PODS[:3]):
@@ -196,6 +196,20 @@ def not_ready(r):
         r.wait_whole()
 
 
+def resumed(r):
+    """all members are resumed during an update, so two outdated pods become ready together"""
+    form(r)
+    with r.step("pause, upgrade and resume"):
+        lead(r, PODS[0])
+        before = uids(r)
+        r.ctl(PODS[0], "--yes", "pause", "--all")
+        r.install(podLabels={"update": "1"})
+        wait_replaced(r, PODS[2], before)
+        r.wait(lambda: r.ctl(PODS[2], "wait-ready"))
+        r.ctl(PODS[0], "resume", "--all")
+        r.wait_whole()
+
+
 def shrinking(r):
     """one upgrade removes two of five pods and changes the others, but not while pod 0 is down"""
     r.install(replicas=5, initContainers=gate(r, "a"))
@@ -233,10 +247,18 @@ def install_earlier(r, commit):
     r.values["image"], r.chart = image, CHART
 
 
+def appoint_admin(r):
+    r.kubectl("create", "rolebinding", "operator", "--clusterrole=admin", "--user=operator")
+
+
+def may_patch_status(r):
+    return "statefulsets/status" in r.kubectl("get", f"role/{NAME}-guard", "-o", "json")
+
+
 def previous_chart(r):
     """an upgrade from 0.2.0 with --reuse-values, and the rollback"""
     r.values["options"] = {"raft.max-level": 4}  # keeps the downgrade possible
-    install_earlier(r, EARLIER_CHARTS[-1])
+    install_earlier(r, CHART_0_2)
     with r.step("upgrade"):
         r.helm("upgrade", "--reuse-values")
         r.wait_whole()
@@ -250,26 +272,58 @@ def prerequisites(r):
     def snapshot():
         return r.kubectl("get", "statefulset,deployment,networkpolicy", "-o", "jsonpath={.items[*].spec}")
 
-    install_earlier(r, EARLIER_CHARTS[-1])
-    r.kubectl("create", "rolebinding", "operator", "--clusterrole=admin", "--user=operator")
+    install_earlier(r, CHART_0_2)
+    appoint_admin(r)
     r.create("ConfigMap", {"name": "empty"}, data={"ca.crt": ""})
     with r.step("refused upgrades"):
         before, options = snapshot(), r.chart_options
-        require_refused(r, "rollout.guard", "--kube-as-user=operator")
+        require_refused(r, "rollout.patchStatus", AS_ADMIN, rollout={"patchStatus": True})
         if r.previous_image:
             require_refused(r, "rollout.image", image=r.previous_image)
         r.chart_options = ["--set=rollout.apiCaConfigMap=empty"]
         require_refused(r, "Set rollout.apiCaConfigMap")
         r.chart_options = options
         require(snapshot() == before, "a refused upgrade changed the release")
-    with r.step("the namespace's admin upgrades without the guard"):
-        r.helm("upgrade", "--kube-as-user=operator", "--set=rollout.guard=false")
-        r.wait_whole()
-    with r.step("and with it, after the commands of docs/containers.md"):
+    with r.step("the namespace's admin grants the right to the status, after the commands of docs/containers.md"):
         page = (ROOT / "docs/containers.md").read_text(encoding="utf-8")
         for line in re.findall(r"^    kubectl (create role.*)", page, re.M):
             r.kubectl(*line.replace("USER", "operator").split())
-        r.helm("upgrade", "--kube-as-user=operator", "--wait")
+        r.helm("upgrade", AS_ADMIN, "--set=rollout.patchStatus=true", "--wait")
+        require(may_patch_status(r), "the guard lacks the right")
+
+
+def namespace_admin(r):
+    """with only the built-in admin role: an upgrade from 0.2.0, and one that must repair pod 0 first"""
+    install_earlier(r, CHART_0_2)
+    appoint_admin(r)
+    with r.step("upgrade"):
+        r.values["initContainers"] = gate(r, "a")
+        r.helm("upgrade", AS_ADMIN, "--wait")
+        require_complete(r)
+        require(not may_patch_status(r), "the guard has the right")
+    with r.step("helm --wait outlasts OnDelete"):
+        break_pods(r, PODS[:1], "a")
+        r.values["initContainers"] = []
+        r.helm("upgrade", AS_ADMIN, "--wait")
+        require_complete(r)
+        require("with OnDelete" in r.kubectl("logs", "-l", f"{SELECTOR}-guard", "--tail=-1"), "no guard used OnDelete")
+        r.wait_whole()
+        r.kubectl("rollout", "status", SET)
+
+
+def status_right(r):
+    """an upgrade from 0.3.0 keeps the guard's right to the status, so kubectl rollout status outlasts a repair"""
+    r.values["initContainers"], r.previous_image = gate(r, "a"), None
+    install_earlier(r, CHART_0_3)
+    appoint_admin(r)
+    with r.step("upgrade with pod 0 down"):
+        break_pods(r, PODS[:1], "a")
+        r.values["initContainers"] = []
+        r.helm("upgrade", AS_ADMIN)
+        require(may_patch_status(r), "the guard lost the right")
+        r.follow(lambda: r.kubectl("rollout", "status", SET))
+        require_complete(r)
+        r.wait_whole()
 
 
 def first_chart(r):
@@ -277,12 +331,13 @@ def first_chart(r):
     healthy = r.values["opNode"]
     script = '[ ! -e /data/a ] && exec op-node-sim "$@"'
     r.values["opNode"] = {"container": {**healthy["container"], "command": ["sh", "-c", script, "sh"]}}
-    install_earlier(r, EARLIER_CHARTS[0])
+    install_earlier(r, FIRST_CHART)
     with r.step("upgrade"):
         break_pods(r, PODS[:1], "a")
         r.install(opNode=healthy)
         r.wait_whole()
 
 
-PLAYS = {play.__name__: play for play in (waiting, pod_down, bad_updates, eviction, all_down, not_ready, shrinking,
-                                          standby, previous_chart, prerequisites, first_chart)}
+PLAYS = {play.__name__: play for play in (waiting, pod_down, bad_updates, eviction, all_down, not_ready, resumed,
+                                          shrinking, standby, previous_chart, prerequisites, namespace_admin,
+                                          status_right, first_chart)}

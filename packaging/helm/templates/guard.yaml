@@ -18,6 +18,7 @@ spec:
 ---
 {{- /* Helm updates the StatefulSet without waiting for the guard, which may be down or not yet installed. */}}
 {{ include "op-conductor.hookJob" (dict "root" . "tool" "prepare" "weight" 2 "pod" (include "op-conductor.guardPod" $prepare)) }}
+{{- if or (.Values.rollout).patchStatus (include "op-conductor.needsStatus" .) }}
 ---
 {{- /*
 The built-in admin role cannot grant this right. Helm would fail at the guard's Role, half way through an upgrade and perhaps
@@ -26,7 +27,7 @@ with the rollout held. This unbound Role fails before any change. Its name is th
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $name }}-needs-this-right-or-rollout.guard-false
+  name: {{ $name }}-needs-this-right-or-rollout.patchStatus-false
   labels: {{ include "op-conductor.labels" . }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade,pre-rollback
@@ -34,6 +35,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 rules:
   - {apiGroups: [apps], resources: [statefulsets/status], resourceNames: [{{ $name }}], verbs: [patch]}
+{{- end }}
 {{- range list $guard $prepare }}
 ---
 apiVersion: v1
@@ -47,7 +49,9 @@ rules:
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get, patch]}
   {{- if eq .tool "guard" }}
+  {{- if include "op-conductor.patchesStatus" $ }}
   - {apiGroups: [apps], resources: [statefulsets/status], resourceNames: [{{ $name }}], verbs: [patch]}
+  {{- end }}
   - apiGroups: [""]
     resources: [pods]
     resourceNames: [{{ range until 5 }}{{ if . }}, {{ end }}{{ $name }}-{{ . }}{{ end }}]

@@ -11,7 +11,7 @@ spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   minReadySeconds: {{ .Values.minReadySeconds }}
-  # Starts all pods at once, because one pod alone has no majority and never gets ready. Updates still go one by one.
+  # Starts all pods at once, because one pod alone has no majority and never gets ready.
   podManagementPolicy: Parallel
   # Do not set updateStrategy: applying it would overwrite the partition, with which the guard holds a rollout.
   selector:

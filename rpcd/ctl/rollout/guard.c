@@ -11,6 +11,7 @@
 #include "shared/base/clock.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -26,11 +27,24 @@
 #define DELETE_LOCK_S 3
 #define UPDATE_LOCK_S 20
 #define LINE_SIZE 1024
+#define PLATFORM_MAX_AGE_MS 60000
+/* While this file exists, the readiness probe of the guard's pod fails. The Deployment shows that within the delay. */
+#define UNREADY_FILE "/run/rollout/unfinished"
+#define UNREADY_DELAY_MS 3000
+
+/* The parts of a merge patch for the StatefulSet. */
+#define PARTITION(number) "{\"type\":\"RollingUpdate\",\"rollingUpdate\":{\"partition\":" PARTITION_TEXT(number) "}}"
+#define PARTITION_TEXT(number) #number
+#define ON_DELETE "{\"type\":\"OnDelete\",\"rollingUpdate\":null}"
+#define MARK_ON_DELETE(value) "\"" ROLLOUT_ON_DELETE_ANNOTATION "\":" value
 
 struct guard {
     struct kube_client client;
     /* For `rollout prepare`, the number of pods after the Helm update. 0 for `rollout guard`. */
     unsigned next_replicas;
+    struct rollout_platform platform;
+    uint64_t platform_expires_ms;
+    uint64_t unready_since_ms; /* When UNREADY_FILE was created, or 0. */
     char last_line[LINE_SIZE];
 };
 
@@ -52,6 +66,8 @@ static void report(struct guard *g, const struct rollout *r, const struct rollou
     };
     char line[LINE_SIZE];
     size_t used = (size_t)snprintf(line, sizeof line, "Updates %s", plan->is_held ? "are held" : "may proceed");
+    if (plan->is_on_delete)
+        used += (size_t)snprintf(line + used, sizeof line - used, " with OnDelete");
     for (unsigned i = 0; i < r->replicas && used < sizeof line; i++) {
         const struct rollout_pod *pod = &r->pods[i];
         const char *note = "";
@@ -83,26 +99,54 @@ static int hold_rollout(struct guard *g, const struct rollout_observation *o)
     return patch(g, o, "", body);
 }
 
-static int release(struct guard *g, const struct rollout_observation *o)
+/* Sets the update strategy and annotations. Fails if the StatefulSet has changed since it was read. */
+static int set_strategy(struct guard *g, const struct rollout_observation *o, const char *strategy,
+                        const char *annotations)
 {
-    char body[256];
+    char body[512];
     snprintf(body, sizeof body,
-             "{\"metadata\":{\"resourceVersion\":\"%s\",\"annotations\":{\"" ROLLOUT_LOCK_ANNOTATION "\":null}},"
-             "\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":0}}}}",
-             o->resource_version);
+             "{\"metadata\":{\"resourceVersion\":\"%s\",\"annotations\":{%s}},\"spec\":{\"updateStrategy\":%s}}",
+             o->resource_version, annotations, strategy);
     return patch(g, o, "", body);
 }
 
+static int release(struct guard *g, const struct rollout_observation *o)
+{
+    return set_strategy(g, o, PARTITION(0), "\"" ROLLOUT_LOCK_ANNOTATION "\":null," MARK_ON_DELETE("null"));
+}
+
 /* Holds back the rolling update, and annotates the StatefulSet with the time `until_s`. Until then, no rollout guard
- * lets the update continue or deletes a pod. Fails if the StatefulSet has changed since it was read. */
+ * lets the update continue or deletes a pod. */
 static int lock(struct guard *g, const struct rollout_observation *o, int64_t until_s)
 {
-    char body[256];
-    snprintf(body, sizeof body,
-             "{\"metadata\":{\"resourceVersion\":\"%s\",\"annotations\":{\"" ROLLOUT_LOCK_ANNOTATION "\":\"%" PRId64
-             "\"}},\"spec\":{\"updateStrategy\":{\"rollingUpdate\":{\"partition\":%d}}}}",
-             o->resource_version, until_s, ROLLOUT_HOLD_PARTITION);
-    return patch(g, o, "", body);
+    char annotation[128];
+    snprintf(annotation, sizeof annotation, "\"" ROLLOUT_LOCK_ANNOTATION "\":\"%" PRId64 "\"", until_s);
+    return set_strategy(g, o, o->rollout.is_on_delete ? ON_DELETE : PARTITION(ROLLOUT_HOLD_PARTITION), annotation);
+}
+
+/* Manifests other than the chart's may lack the file's directory, so a failure is no error. */
+static void set_unready(struct guard *g, bool is_unready)
+{
+    if (!is_unready) {
+        (void)unlink(UNREADY_FILE);
+        g->unready_since_ms = 0;
+    } else if (g->unready_since_ms == 0) {
+        const int fd = open(UNREADY_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+        if (fd >= 0)
+            (void)close(fd);
+        g->unready_since_ms = clock_mono_ms();
+    }
+}
+
+/* Changes between the two kinds of hold. OnDelete would end `helm --wait` at once, so during an update it must wait
+ * until the guard's pod counts as unready. */
+static int change_hold(struct guard *g, const struct rollout_observation *o, bool is_on_delete)
+{
+    if (!is_on_delete)
+        return set_strategy(g, o, PARTITION(ROLLOUT_HOLD_PARTITION), MARK_ON_DELETE("null"));
+    if (rollout_is_unfinished(&o->rollout) && clock_mono_ms() - g->unready_since_ms < UNREADY_DELAY_MS)
+        return 0;
+    return set_strategy(g, o, ON_DELETE, MARK_ON_DELETE("\"true\""));
 }
 
 /* Chooses the revision (pod template) with which Kubernetes recreates pods while the rolling update is held back. This
@@ -113,7 +157,10 @@ static int set_current_revision(struct guard *g, const struct rollout_observatio
 {
     char body[256];
     snprintf(body, sizeof body, "{\"status\":{\"currentRevision\":\"%s\"}}", revision);
-    return patch(g, o, "/status", body);
+    const int rc = patch(g, o, "/status", body);
+    if (rc == -EPERM)
+        g->platform.lacks_status_right = true;
+    return rc;
 }
 
 static int replace(struct guard *g, const struct rollout_observation *o, const struct rollout_pod *pod, int64_t now_s)
@@ -131,11 +178,14 @@ static int guard_once(struct guard *g, const struct rollout_observation *o, int6
     const struct rollout_plan plan = rollout_decide(r, now_s);
     const bool changes_revision = !o->is_stale && strcmp(plan.current_revision, r->current_revision) != 0;
     report(g, r, &plan);
+    set_unready(g, plan.looks_complete);
     const int rc = changes_revision ? set_current_revision(g, o, plan.current_revision) : 0;
     if (plan.is_held && !r->is_held)
         return hold_rollout(g, o);
     if (changes_revision || o->is_stale)
         return rc;
+    if (plan.is_held && plan.is_on_delete != r->is_on_delete)
+        return change_hold(g, o, plan.is_on_delete);
     if (plan.replace != NULL)
         return replace(g, o, plan.replace, now_s);
     return r->is_held && !plan.is_held ? release(g, o) : 0;
@@ -154,19 +204,22 @@ static int prepare_once(struct guard *g, const struct rollout_observation *o, in
     report(g, &o->rollout, &plan);
     if (needs_lock)
         return lock(g, o, now_s + UPDATE_LOCK_S);
-    return plan.is_held ? hold_rollout(g, o) : 0;
+    return plan.is_held && !o->rollout.is_held ? hold_rollout(g, o) : 0;
 }
 
 static int run_once(struct guard *g, const char *name)
 {
     struct rollout_observation o;
-    int rc = rollout_observe(&g->client, name, &o);
+    if (clock_mono_ms() >= g->platform_expires_ms && rollout_observe_platform(&g->client, name, &g->platform))
+        g->platform_expires_ms = clock_mono_ms() + PLATFORM_MAX_AGE_MS;
+    int rc = rollout_observe(&g->client, name, &g->platform, &o);
     const int64_t now_s = (int64_t)(clock_wall_ms() / 1000);
     if (rc == -ENOENT) {
         print_if_changed(g, "The StatefulSet does not exist yet");
         rc = 0;
     } else if (rc == 0 && o.is_manual) {
         print_if_changed(g, "Updates are NOT guarded, because an operator has set a partition or OnDelete");
+        set_unready(g, false);
     } else if (rc == 0) {
         rc = g->next_replicas != 0 ? prepare_once(g, &o, now_s) : guard_once(g, &o, now_s);
     }

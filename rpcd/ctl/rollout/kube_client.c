@@ -87,7 +87,9 @@ static int parse_response(struct kube_client *c, long status, cJSON **ret)
     int rc = 0;
     if (status / 100 != 2 || json == NULL) {
         snprintf(c->error, sizeof c->error, "the Kubernetes API answered %ld: %s", status, field_text(json, "message"));
-        if (status == 404)
+        if (status == 403)
+            rc = -EPERM;
+        else if (status == 404)
             rc = -ENOENT;
         else if (status == 409)
             rc = -EAGAIN;
@@ -109,7 +111,10 @@ int kube_call(struct kube_client *c, const char *method, const char *group, cons
     const int rc = read_line(c, ACCOUNT_DIR "token", token, sizeof token);
     if (rc < 0)
         return rc;
-    snprintf(url, sizeof url, "%s/%s/namespaces/%s/%s", c->server, group, c->namespace, path);
+    if (group != NULL)
+        snprintf(url, sizeof url, "%s/%s/namespaces/%s/%s", c->server, group, c->namespace, path);
+    else
+        snprintf(url, sizeof url, "%s/%s", c->server, path);
     snprintf(authorization, sizeof authorization, "Authorization: Bearer %s", token);
     struct outbound_request request = {
         .url = url,

@@ -19,9 +19,9 @@ struct kube_client {
 int kube_open(struct kube_client *c);
 void kube_close(struct kube_client *c);
 
-/* Calls the Kubernetes API for `path` within the pod's namespace. `group` is "api/v1" or "apis/apps/v1". `body` and
- * `ret` may be NULL, and the caller deletes *ret. Returns 0, -ENOENT for status 404, -EAGAIN for status 409 (a failed
- * precondition), or another negative error code. */
+/* Calls the Kubernetes API for `path` within the pod's namespace. `group` is "api/v1" or "apis/apps/v1", or NULL for a
+ * path outside the namespace. `body` and `ret` may be NULL, and the caller deletes *ret. Returns 0, -EPERM for status
+ * 403, -ENOENT for 404, -EAGAIN for 409 (a failed precondition), or another negative error code. */
 int kube_call(struct kube_client *c, const char *method, const char *group, const char *path, const char *body,
               cJSON **ret);
 /* Sends an HTTP GET request to a pod. Returns the response body whatever the status, or "" if there is none. The result

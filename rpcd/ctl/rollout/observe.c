@@ -54,35 +54,64 @@ static bool predates_guard(const cJSON *spec)
     return field_number(field_get(container, "readinessProbe"), "successThreshold") <= 1;
 }
 
-/* Sets the pod's state from its conductor's /ready and /metrics pages, and returns whether the conductor answered.
- * Kubernetes' own Ready condition is not enough. It does not say why a pod is unready, and it stays true for most of a
- * minute after the pod's machine has failed. */
-static bool probe(struct kube_client *c, struct rollout_pod *pod, const cJSON *status)
+/* Returns the address at which the pod's conductor runs, or NULL. */
+static const char *find_address(const struct rollout_pod *pod, const cJSON *status)
 {
     const cJSON *container = find_item(field_get(status, "containerStatuses"), "name", "op-conductor");
     const char *address = field_text(status, "podIP");
+    const bool is_running = field_get(field_get(container, "state"), "running") != NULL;
+    return !pod->is_terminating && *address != '\0' && is_running ? address : NULL;
+}
+
+struct probe {
+    const char *address; /* NULL if there is no conductor to ask. */
     char ready[64];
-    if (pod->is_terminating || *address == '\0' || field_get(field_get(container, "state"), "running") == NULL)
-        return false;
-    snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
-    rollout_classify(pod, ready, "");
-    /* If Kubernetes still considers the pod ready, ask the conductor once more. A leadership transfer may have made it
-     * unready for just a moment. */
-    if (pod->state != POD_READY && pod->has_ready_condition) {
-        ctl_sleep_ms(RETRY_MS);
-        snprintf(ready, sizeof ready, "%s", kube_probe(c, address, RPC_PORT, "/ready"));
-        rollout_classify(pod, ready, "");
+};
+
+static void ask_ready(struct kube_client *c, struct rollout_pod *pod, struct probe *probe)
+{
+    snprintf(probe->ready, sizeof probe->ready, "%s", kube_probe(c, probe->address, RPC_PORT, "/ready"));
+    rollout_classify(pod, probe->ready, "");
+}
+
+static bool contradicts_kubernetes(const struct rollout_pod *pod, const struct probe *probe)
+{
+    return probe->address != NULL && pod->state != POD_READY && pod->has_ready_condition;
+}
+
+/* Sets each pod's state from its conductor's /ready and /metrics pages, and returns whether any conductor answered.
+ * Kubernetes' own Ready condition is not enough. It does not say why a pod is unready, and it stays true for most of a
+ * minute after the pod's machine has failed. */
+static bool probe_pods(struct kube_client *c, struct rollout_pod *pods, struct probe *probes)
+{
+    bool needs_retry = false, has_answer = false;
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++) {
+        if (probes[i].address != NULL)
+            ask_ready(c, &pods[i], &probes[i]);
+        if (contradicts_kubernetes(&pods[i], &probes[i]))
+            needs_retry = true;
     }
-    if (pod->state != POD_UNREACHABLE)
-        rollout_classify(pod, ready, kube_probe(c, address, METRICS_PORT, "/metrics"));
-    return pod->state != POD_UNREACHABLE;
+    /* If Kubernetes still considers a pod ready, ask its conductor once more. A leadership transfer may have made it
+     * unready for just a moment. All pods share one delay: if they become unready together during an update, the hold
+     * must be in place within the 2 s that kubelet needs to notice, or Kubernetes 1.37 deletes them. */
+    if (needs_retry)
+        ctl_sleep_ms(RETRY_MS);
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++) {
+        if (contradicts_kubernetes(&pods[i], &probes[i]))
+            ask_ready(c, &pods[i], &probes[i]);
+        if (probes[i].address == NULL || pods[i].state == POD_UNREACHABLE)
+            continue;
+        rollout_classify(&pods[i], probes[i].ready, kube_probe(c, probes[i].address, METRICS_PORT, "/metrics"));
+        has_answer = true;
+    }
+    return has_answer;
 }
 
 static void read_pods(struct kube_client *c, struct rollout_observation *o)
 {
     const cJSON *items = field_get(o->pods, "items"), *item = NULL;
     struct rollout_pod *pods = o->rollout.pods;
-    bool has_answer = false;
+    struct probe probes[ROLLOUT_PODS_MAX] = {0};
     cJSON_ArrayForEach(item, items)
     {
         const cJSON *metadata = field_get(item, "metadata"), *status = field_get(item, "status");
@@ -92,9 +121,9 @@ static void read_pods(struct kube_client *c, struct rollout_observation *o)
             continue;
         pods[ordinal] = read_pod(metadata, status);
         pods[ordinal].predates_guard = predates_guard(field_get(item, "spec"));
-        if (probe(c, &pods[ordinal], status))
-            has_answer = true;
+        probes[ordinal].address = find_address(&pods[ordinal], status);
     }
+    const bool has_answer = probe_pods(c, pods, probes);
     /* If no conductor answered, a network policy may be blocking these requests, as the policy in version 0.2.0 of the
      * Helm chart does. In that case, trust Kubernetes' own Ready condition of each pod. */
     for (unsigned i = 0; i < ROLLOUT_PODS_MAX && !has_answer; i++)
@@ -102,13 +131,17 @@ static void read_pods(struct kube_client *c, struct rollout_observation *o)
             pods[i].state = POD_READY;
 }
 
-static void read_set(struct rollout_observation *o)
+static void read_set(struct rollout_observation *o, const struct rollout_platform *platform)
 {
     const cJSON *metadata = field_get(o->set, "metadata"), *spec = field_get(o->set, "spec");
     const cJSON *status = field_get(o->set, "status"), *strategy = field_get(spec, "updateStrategy");
-    const uint64_t partition = field_number(field_get(strategy, "rollingUpdate"), "partition");
+    const cJSON *annotations = field_get(metadata, "annotations"), *rolling = field_get(strategy, "rollingUpdate");
+    const char *type = field_text(strategy, "type");
+    const uint64_t partition = field_number(rolling, "partition");
+    const bool is_on_delete =
+        strcmp(type, "OnDelete") == 0 && field_get(annotations, ROLLOUT_ON_DELETE_ANNOTATION) != NULL;
     o->resource_version = field_text(metadata, "resourceVersion");
-    o->is_manual = strcmp(field_text(strategy, "type"), "RollingUpdate") != 0 ||
+    o->is_manual = (strcmp(type, "RollingUpdate") != 0 && !is_on_delete) ||
                    (partition != 0 && partition != ROLLOUT_HOLD_PARTITION);
     o->is_stale = field_number(status, "observedGeneration") != field_number(metadata, "generation");
     o->rollout = (struct rollout){
@@ -116,13 +149,35 @@ static void read_set(struct rollout_observation *o)
         .ready_replicas = (unsigned)field_number(status, "readyReplicas"),
         .update_revision = field_text(status, "updateRevision"),
         .current_revision = field_text(status, "currentRevision"),
-        .is_held = partition == ROLLOUT_HOLD_PARTITION,
+        .is_held = partition == ROLLOUT_HOLD_PARTITION || is_on_delete,
+        .is_on_delete = is_on_delete,
+        .lacks_status_right = platform->lacks_status_right,
+        /* The API server fills in maxUnavailable if the feature gate is enabled. OnDelete hides that field. */
+        .updates_in_order = platform->predates_1_37 && rolling != NULL && field_get(rolling, "maxUnavailable") == NULL,
         .min_ready_s = (int64_t)field_number(spec, "minReadySeconds"),
-        .locked_until_s = strtoll(field_text(field_get(metadata, "annotations"), ROLLOUT_LOCK_ANNOTATION), NULL, 10),
+        .locked_until_s = strtoll(field_text(annotations, ROLLOUT_LOCK_ANNOTATION), NULL, 10),
     };
 }
 
-int rollout_observe(struct kube_client *c, const char *name, struct rollout_observation *ret)
+bool rollout_observe_platform(struct kube_client *c, const char *name, struct rollout_platform *platform)
+{
+    char path[256];
+    cJSON *version = NULL;
+    if (kube_call(c, "GET", NULL, "version", NULL, &version) == 0) {
+        const long minor = strtol(field_text(version, "minor"), NULL, 10); /* Some providers append a "+". */
+        platform->predates_1_37 = strcmp(field_text(version, "major"), "1") == 0 && minor > 0 && minor < 37;
+    }
+    cJSON_Delete(version);
+    snprintf(path, sizeof path, "statefulsets/%s/status?dryRun=All", name);
+    const int rc = kube_call(c, "PATCH", "apis/apps/v1", path, "{}", NULL);
+    if (rc != 0 && rc != -EPERM)
+        return false;
+    platform->lacks_status_right = rc == -EPERM;
+    return true;
+}
+
+int rollout_observe(struct kube_client *c, const char *name, const struct rollout_platform *platform,
+                    struct rollout_observation *ret)
 {
     char path[256];
     *ret = (struct rollout_observation){.name = name};
@@ -130,7 +185,7 @@ int rollout_observe(struct kube_client *c, const char *name, struct rollout_obse
     int rc = kube_call(c, "GET", "apis/apps/v1", path, NULL, &ret->set);
     if (rc < 0)
         return rc;
-    read_set(ret);
+    read_set(ret, platform);
     if (ret->rollout.replicas > ROLLOUT_PODS_MAX) {
         snprintf(c->error, sizeof c->error, "%s has more than %d replicas", name, ROLLOUT_PODS_MAX);
         return -ERANGE;

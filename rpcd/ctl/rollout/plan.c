@@ -86,6 +86,11 @@ static const struct rollout_pod *find_highest_outdated(const struct rollout *r)
     return NULL;
 }
 
+bool rollout_is_unfinished(const struct rollout *r)
+{
+    return find_highest_outdated(r) != NULL;
+}
+
 /* If a pod that runs the new revision is failing, returns a healthy pod that still runs an old revision. Returns NULL
  * otherwise, and while any pod is missing or terminating. The caller makes Kubernetes use that old revision for any pod
  * that it recreates. This must be arranged in advance, because Kubernetes recreates an evicted or force-deleted pod
@@ -115,8 +120,37 @@ static bool is_awaited_by_kubernetes(const struct rollout *r, const struct rollo
     /* Each new update starts at the highest ordinal, without waiting for the pods below. An unready lower pod therefore
      * normally requires holding back the update. The exception is the pod that a running update has just begun to
      * terminate, while the StatefulSet still counts all pods as ready. Holding back at that moment would make kubectl
-     * and helm report the update as complete. */
-    return pod->is_terminating && pod == find_highest_outdated(r) && !r->is_held && r->ready_replicas >= r->replicas;
+     * and helm report the update as complete. Without the right to the status, the exception lasts until the pod is
+     * gone, because every ordinary update would otherwise need OnDelete. */
+    return pod->is_terminating && pod == find_highest_outdated(r) && !r->is_held &&
+           (r->ready_replicas >= r->replicas || r->lacks_status_right);
+}
+
+/* The comparison is strict, so that the controller agrees even if its clock is up to a second behind. */
+static bool is_available(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
+{
+    return pod->state == POD_READY && pod->has_ready_condition && now_s - pod->changed_s > r->min_ready_s;
+}
+
+/* Returns whether the controller of Kubernetes 1.37 would delete a pod that is not available, while another pod is not
+ * available either. For example, all members are resumed during an update. They are ready at once, but available only
+ * about 9 s later, and ending the hold in between would stop all outdated pods together. If no update is running, the
+ * next one makes every pod outdated. */
+static bool risks_joint_deletion(const struct rollout *r, int64_t now_s)
+{
+    const bool is_unfinished = rollout_is_unfinished(r);
+    unsigned unavailable = 0, deletable = 0;
+    /* If an update is running freely, the controller has already deleted such pods, and a hold would be too late. */
+    if (r->updates_in_order || (is_unfinished && !r->is_held))
+        return false;
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
+        if (is_available(r, pod, now_s))
+            continue;
+        unavailable++;
+        if (!pod->is_terminating && (!is_unfinished || rollout_is_outdated(r, pod)))
+            deletable++;
+    }
+    return deletable > 0 && unavailable > 1;
 }
 
 static bool is_scaling_down(const struct rollout *r)
@@ -153,7 +187,7 @@ bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replica
 
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
 {
-    return next_replicas < r->replicas || find_highest_outdated(r) != NULL;
+    return next_replicas < r->replicas || rollout_is_unfinished(r);
 }
 
 /* ---- choice of the pod to replace ---- */
@@ -241,14 +275,40 @@ static const char *choose_revision(const struct rollout *r)
         if (pod->is_terminating && (latest == NULL || pod->changed_s > latest->changed_s))
             latest = pod;
     if (latest == NULL)
-        return r->current_revision;
+        return r->is_on_delete ? r->update_revision : r->current_revision;
     return must_keep_revision(r, latest) ? latest->revision : r->update_revision;
+}
+
+/* Adapts the plan to a guard that may not change the current revision. Only OnDelete then gives a pod the update. */
+static void avoid_status_change(const struct rollout *r, struct rollout_plan *plan)
+{
+    plan->is_on_delete = strcmp(plan->current_revision, r->current_revision) != 0 &&
+                         strcmp(plan->current_revision, r->update_revision) == 0;
+    plan->current_revision = r->current_revision;
+}
+
+/* Returns whether Helm could take the StatefulSet for updated too early. With OnDelete, Helm waits for nothing. With
+ * the partition, it waits only until Kubernetes counts all pods as ready, which follows a few seconds after they are.
+ */
+static bool looks_complete(const struct rollout *r, const struct rollout_plan *plan, bool must_wait)
+{
+    bool are_all_healthy = true, may_all_count_as_ready = true;
+    for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
+        if (pod->state < POD_IDLE)
+            are_all_healthy = false;
+        if (pod->state != POD_READY && !pod->has_ready_condition)
+            may_all_count_as_ready = false;
+    }
+    if ((plan->is_on_delete || r->is_on_delete) && (rollout_is_unfinished(r) || !are_all_healthy))
+        return true;
+    return plan->is_held && may_all_count_as_ready && (must_wait || rollout_is_unfinished(r));
 }
 
 struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
 {
     const bool is_busy = now_s < r->locked_until_s || is_scaling_down(r);
-    struct rollout_plan plan = {.is_held = is_busy || lacks_voters(r), .current_revision = r->current_revision};
+    const bool must_wait = is_busy || risks_joint_deletion(r, now_s);
+    struct rollout_plan plan = {.is_held = must_wait || lacks_voters(r), .current_revision = r->current_revision};
     bool are_all_ready = true;
     for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
         if (pod->state == POD_READY)
@@ -272,5 +332,8 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
         plan.current_revision = r->update_revision;
     else if (plan.is_held)
         plan.current_revision = fallback != NULL ? fallback->revision : choose_revision(r);
+    if (r->lacks_status_right)
+        avoid_status_change(r, &plan);
+    plan.looks_complete = looks_complete(r, &plan, must_wait);
     return plan;
 }

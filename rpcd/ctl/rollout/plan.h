@@ -1,19 +1,28 @@
 /* The decisions of the rollout guard: how far the rolling update of a StatefulSet may proceed without losing the quorum
  * or the sequencer. The functions are pure. observe.c collects their input, and guard.c applies the result.
  *
- * A pod is outdated if it does not run the StatefulSet's newest revision (pod template). Kubernetes replaces the
- * outdated pod with the highest ordinal once all pods above it are available. It ignores the pods below. In a cluster
- * of three with pod 0 down, it therefore stops pod 2, and the quorum is lost. The rollout guard prevents that:
+ * A pod is outdated if it does not run the StatefulSet's newest revision (pod template). It is available once
+ * Kubernetes has counted it as ready for minReadySeconds. The StatefulSet controller can lose the quorum in two ways:
  *
- * 1. While a pod is unready and Kubernetes would not wait for it, the guard holds back the update. It raises the
+ * - Up to Kubernetes 1.36, it replaces the highest outdated pod once all pods above it are available. It ignores the
+ *   pods below. In a cluster of three with pod 0 down, it therefore stops pod 2.
+ * - From 1.37, or with the feature gate MaxUnavailableStatefulSet, it deletes all outdated pods that are not available
+ *   at once, even if they vote.
+ *
+ * The rollout guard prevents both:
+ *
+ * 1. While Kubernetes could stop a pod that the cluster needs, the guard holds back the update. It raises the
  *    StatefulSet's partition above all ordinals, and Kubernetes replaces no pod below the partition.
  * 2. While the update is held back, the guard itself deletes the outdated pods that the cluster can spare, one at a
  *    time and the least healthy first. An update can therefore still repair a broken pod.
  * 3. The guard chooses the revision with which Kubernetes recreates a pod. While an updated pod is failing, a working
  *    pod that restarts keeps its old revision, so that a bad update does not spread to a quorum.
  *
- * The chart does not use the OnDelete strategy instead, because `kubectl rollout status` rejects that strategy, and
- * `helm --wait` would not wait for the update.
+ * Below the partition, Kubernetes creates pods with the revision in status.currentRevision. A namespace's admin cannot
+ * grant the right to change that field. Without the right, the guard has two revisions to choose from: the partition
+ * gives a pod the last revision with which all pods were ready, and the OnDelete strategy gives it the update. Under
+ * either, Kubernetes stops no pod. The guard uses OnDelete only when it must, because `kubectl rollout status` rejects
+ * that strategy.
  */
 #ifndef OC_RPCD_CTL_ROLLOUT_PLAN_H
 #define OC_RPCD_CTL_ROLLOUT_PLAN_H
@@ -53,8 +62,11 @@ struct rollout {
     struct rollout_pod pods[ROLLOUT_PODS_MAX]; /* Indexed by ordinal. Includes pods that a scale-down is removing. */
     unsigned replicas, ready_replicas;
     const char *update_revision;
-    const char *current_revision; /* The revision with which Kubernetes recreates pods while the update is held back. */
+    const char *current_revision; /* The revision with which Kubernetes recreates pods below the partition. */
     bool is_held;
+    bool is_on_delete;       /* The guard holds back the update with the OnDelete strategy instead of the partition. */
+    bool lacks_status_right; /* The guard may not change `current_revision`. */
+    bool updates_in_order;   /* The StatefulSet controller is known to follow the rule of 1.36 and earlier. */
     int64_t min_ready_s;
     /* Until this time, the update stays held back, because a pod deletion or Helm update may have begun that the pods
      * do not show yet. The value comes from an annotation of the StatefulSet. */
@@ -62,7 +74,10 @@ struct rollout {
 };
 
 struct rollout_plan {
-    bool is_held;
+    bool is_held, is_on_delete;
+    /* Helm, Flux and Argo CD could take the StatefulSet for updated, although it is not. They also wait for the guard's
+     * own pods, which therefore become unready. */
+    bool looks_complete;
     const char *current_revision;
     const struct rollout_pod *replace; /* The outdated pod that the rollout guard should delete now, or NULL. */
 };
@@ -75,6 +90,7 @@ bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replica
  * if the change scales down, or if an earlier update is unfinished. In both cases, Kubernetes could stop two pods
  * before the rollout guard reacts. */
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas);
+bool rollout_is_unfinished(const struct rollout *r);
 bool rollout_is_outdated(const struct rollout *r, const struct rollout_pod *pod);
 /* Sets the pod's state from the response bodies of GET /ready and GET /metrics. Each is "" if it is unavailable. */
 void rollout_classify(struct rollout_pod *pod, const char *ready, const char *metrics);
