@@ -272,12 +272,14 @@ spec:
         - name: execution
           restartPolicy: Always
           args:
-          - --datadir=/data
+          - node
+          - --datadir=/data/op-reth
+          - --log.file.max-files=0
           - --http
-          - --http.api=eth,net,miner
+          - --http.api=eth,net,txpool,miner
           command:
-          - geth
-          image: op-geth
+          - op-reth
+          image: op-reth
           volumeMounts:
           - mountPath: /data
             name: chain

@@ -1,11 +1,11 @@
-# Completes example.yaml for op-node and op-geth: helm ... --values example.yaml --values example-chain.yaml
+# Completes example.yaml for op-node and op-reth: helm ... --values example.yaml --values example-chain.yaml
 # Copy it, and fill in your images and the peer IDs. It needs the L1 Secret of example.yaml, and these two objects:
 #
 #   kubectl create configmap chain-config --from-file=genesis.json --from-file=rollup.json
 #   kubectl create secret generic op-node --from-file=l1-beacon,sequencer-key,p2p-0,p2p-1,p2p-2
 #
 # l1-beacon has a URL, and the other files a private key in hex, all without a newline. A ConfigMap holds only 1 MiB, so
-# put a larger genesis.json into the image, or download it in the init container.
+# put a larger genesis.json into the image, or download it in an init container.
 options:
   engine.rpc: http://127.0.0.1:8551
   engine.jwt-secret: /engine/jwt.hex
@@ -16,25 +16,28 @@ volumes:
   - {name: keys, secret: {secretName: op-node, defaultMode: 0440}}
 initContainers:
   - name: init
-    image: op-geth
-    command: [sh, -ec]
-    args:
-      - |
-        od -An -N32 -tx1 /dev/urandom | tr -d ' \n' > /engine/jwt.hex
-        [ -e /data/initialized ] || geth init --datadir=/data /config/genesis.json
-        touch /data/initialized
+    image: op-conductor
+    command: [sh, -ec, 'od -An -N32 -tx1 /dev/urandom | tr -d " \n" > /engine/jwt.hex']
     securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-    volumeMounts: &mounts
-      - {name: chain, mountPath: /data}
-      - {name: engine, mountPath: /engine}
-      - {name: config, mountPath: /config}
+    volumeMounts: [{name: engine, mountPath: /engine}]
 execution:
   container:
     # This gives users no access yet. docs/transactions.md explains how their transactions must reach the sequencers.
-    args: [--datadir=/data, --http, "--http.api=eth,net,miner", --authrpc.jwtsecret=/engine/jwt.hex, --syncmode=full,
-           --nodiscover, --nat=none]
+    args:
+      - node
+      - --chain=/config/genesis.json
+      - --datadir=/data/op-reth
+      - --log.file.max-files=0
+      - --http
+      - --http.api=eth,net,txpool,miner
+      - --authrpc.jwtsecret=/engine/jwt.hex
+      - --disable-discovery
+      - --nat=none
     securityContext: *restricted
-    volumeMounts: *mounts
+    volumeMounts:
+      - {name: chain, mountPath: /data}
+      - {name: engine, mountPath: /engine}
+      - {name: config, mountPath: /config}
 opNode:
   container:
     args:

@@ -13,9 +13,11 @@ opNode:
     volumeMounts: [{name: chain, mountPath: /data}]
 execution:
   container:
-    image: op-geth
-    command: [geth]
-    args: [--datadir=/data, --http, "--http.api=eth,net,miner"]
+    image: op-reth
+    command: [op-reth]
+    # Add --chain, or op-reth runs OP Mainnet. It would write log files to a home directory, which the pod's user lacks.
+    # The conductor needs txpool to detect empty blocks, and op-batcher needs miner to throttle the sequencer.
+    args: [node, --datadir=/data/op-reth, --log.file.max-files=0, --http, "--http.api=eth,net,txpool,miner"]
     volumeMounts: [{name: chain, mountPath: /data}]
 ports:
   - {name: gossip, port: 9222}

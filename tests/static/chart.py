@@ -10,6 +10,7 @@ import sys
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 CHART = PACKAGING / "helm"
 SKIPPED = 77
+NODE_METRICS = 'opNode.container.args=["--metrics.enabled"]'
 # What is changed in example.yaml, and what helm must print.
 ACCEPTED = (
     (r"options.raft\.window-bytes=67108864", '"--raft.window-bytes=67108864"'),
@@ -42,6 +43,15 @@ ACCEPTED = (
     ('certManager.rpcIssuerRef.name="ca"', "- a-4.chain.svc\n"),
     ('rpcTlsSecret="mine"', "--rpc.tls.key=/etc/op-conductor/tls/rpc/pod.key"),
     (r"reloadableOptions.healthcheck\.interval=7", 'OP_CONDUCTOR_HEALTHCHECK_INTERVAL="7"'),
+    ("rollout.patchStatus=true", "[statefulsets/status]"),
+    ('image="example/op-conductor:v0.3.0"', "[statefulsets/status]"),
+    ('rollout.image="op-conductor:0.3.0"', "needs-this-right"),
+    ('opNode.container.args=["--metrics.enabled","--metrics.port",7301]', "kind: StatefulSet"),
+    ('opNode.container.args=["--metrics.enabled=false"]', "kind: StatefulSet"),
+    (f'{NODE_METRICS},opNode.container.env=[{{"name":"OP_NODE_METRICS_PORT","value":"7301"}}]', "kind: StatefulSet"),
+    (f'{NODE_METRICS},opNode.container.envFrom=[{{"configMapRef":{{"name":"mine"}}}}]', "kind: StatefulSet"),
+    (f'{NODE_METRICS},opNode.container.command=["kona-node"]', "kind: StatefulSet"),
+    (rf"{NODE_METRICS},options.metrics\.enabled=false", "kind: StatefulSet"),
     # helm upgrade --reuse-values omits the values that the previous chart lacked.
     ("rollout=null,certManager=null,serviceAccount=null,commonLabels=null,volumeMounts=null", "rollout guard a\n"),
 )
@@ -61,12 +71,19 @@ REFUSED = (
     (r'reloadableOptions.log\.format="json"', "move log.format to options"),
     ('tlsSecret="a",certManager.issuerRef.name="ca"', "not both"),
     ('certManager={"issuerRef":{"name":"ca"},"rpcIssuerRef":{"name":"ca"}}', "a CA of its own"),
+    (NODE_METRICS, "--metrics.port=7301"),
+    ('opNode.container.args=["-metrics.enabled=true","--metrics.port","7300"]', "--metrics.port=7301"),
+    ('opNode.container.env=[{"name":"OP_NODE_METRICS_ENABLED","value":"true"}]', "--metrics.port=7301"),
 )
 # What helm must not print.
 ABSENT = (
     ('tlsSecret="a",tokenSecret="a",rpcTlsSecret="a"', "subPath:"),
     (r"reloadableOptions.healthcheck\.interval=7", "--healthcheck.interval"),
     ("rollout.guard=false", "kind: Role"),
+    # A namespace's admin cannot grant this right.
+    ("replicas=3", "statefulsets/status"),
+    ('image="registry:0.3.0/op-conductor:0.4.0"', "statefulsets/status"),
+    ('image="op-conductor:0.3.0",rollout.patchStatus=false', "statefulsets/status"),
     ("rollout.check=false", "op-conductor --check"),
 )
 
@@ -87,6 +104,17 @@ def check_reloadable_flags():
     return [f"templates/_files.tpl and docs/configuration.md disagree on whether {flag} reloads" for flag in documented ^ listed]
 
 
+def check_examples():
+    errors, options = [], []
+    for name in ("example.yaml", "example-chain.yaml", "example-flashblocks.yaml"):
+        options += ["--values", CHART / name]
+        done = template(*options)
+        apis = [set(found.split(",")) for found in re.findall(r"--http\.api=([\w,]+)", done.stdout)]
+        if done.returncode != 0 or not apis or not all(api >= {"txpool", "miner"} for api in apis):
+            errors.append(f"helm refuses {name}, or an execution client lacks the txpool or miner API\n{done.stderr}")
+    return errors
+
+
 def main():
     if shutil.which("helm") is None:
         got = subprocess.run([PACKAGING.parent / "tests/kubernetes/get-tools", "helm"], stdout=subprocess.PIPE, text=True,
@@ -96,8 +124,8 @@ def main():
             return 1 if os.environ.get("CI") else SKIPPED
         os.environ["PATH"] += ":" + got.stdout.strip()
     errors = check_reloadable_flags()
-    if (done := template("--values", CHART / "example-chain.yaml")).returncode != 0:
-        errors.append(f"helm refuses example-chain.yaml\n{done.stderr}")
+    errors += [f"{path} is a symbolic link, which Flux would drop" for path in CHART.rglob("*") if path.is_symlink()]
+    errors += check_examples()
     for change, unwanted in ABSENT:
         done = template("--set-json", change)
         if done.returncode != 0 or unwanted in done.stdout:

@@ -53,6 +53,33 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ include "op
   {{- end }}
 {{- end }}
 {{- include "op-conductor.checkMounts" . }}
+{{- include "op-conductor.checkMetricsPort" . }}
+{{- end }}
+
+{{/*
+op-node starts first, so if it took its default metrics port, the conductor would crash-loop. Only a certain collision is
+refused: other clients have other defaults, and envFrom or a different address could avoid it.
+*/}}
+{{- define "op-conductor.checkMetricsPort" }}
+{{- $flags := include "op-conductor.flags" . | fromYaml }}
+{{- $node := .Values.opNode.container | default dict }}
+{{- $words := concat ($node.command | default list) ($node.args | default list) | toStrings }}
+{{- $settings := dict }}
+{{- range $flag := list "enabled" "port" }}
+  {{- range $node.env }}
+    {{- if eq .name (print "OP_NODE_METRICS_" (upper $flag)) }}{{ $_ := set $settings $flag (.value | default "unknown" | toString) }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- range regexFindAll `-metrics\.(enabled(=\S+)?|port[=\s]+\S+)` (join " " $words) -1 }}
+  {{- $parts := regexSplit `[=\s]+` (trimPrefix "-metrics." .) 2 }}
+  {{- $_ := set $settings (first $parts) (rest $parts | first | default "true") }}
+{{- end }}
+{{- $isOpNode := contains "op-node" (toString (first ($node.command | default list) | default $node.image)) }}
+{{- $takesPort := and (has (lower ($settings.enabled | default "")) (list "true" "t" "1")) (eq ($settings.port | default "7300") "7300") }}
+{{- $needsPort := and (eq (toString (get $flags "metrics.enabled")) "true") (not (hasKey $flags "metrics.addr")) }}
+{{- if and $isOpNode $takesPort $needsPort (or $settings.port (not $node.envFrom)) }}
+  {{- fail "op-node and the conductor would both serve metrics on port 7300: add --metrics.port=7301 to opNode.container.args" }}
+{{- end }}
 {{- end }}
 
 {{/* The API server accepts a StatefulSet with these mistakes, and then its pods do not start. */}}
