@@ -7,7 +7,7 @@ static bool has_newer_block(const struct first_reset *r, const struct node_statu
                             uint64_t block_time_ms)
 {
     /* A chain that is catching up has old timestamps, but its sequencer gets no block except by building it. */
-    if (is_sequencing && r->queued_number != 0 && s->unsafe_head.number > r->queued_number)
+    if (is_sequencing && hash_is_known(r->queued_head.hash) && s->unsafe_head.number > r->queued_head.number)
         return true;
     /* A block can be sealed one block time early, and the sequencer can pause as long before it queues a reset. */
     const uint64_t margin_s = (2 * block_time_ms + LIMIT_CLOCK_SKEW_MS) / 1000;
@@ -29,10 +29,11 @@ void first_reset_note_status(struct first_reset *r, const struct node_status *s,
     }
 }
 
-void first_reset_note_calls(struct first_reset *r, unsigned count, uint64_t head_number, struct first_reset_time time)
+void first_reset_note_calls(struct first_reset *r, unsigned count, const struct block_id *head,
+                            struct first_reset_time time)
 {
     r->queued_wall_s = time.wall_s;
-    r->queued_number = head_number;
+    r->queued_head = *head;
     if (time.now_ns < first_reset_end_ns(r)) {
         r->calls += count;
         return;

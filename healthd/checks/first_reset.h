@@ -26,8 +26,8 @@ struct first_reset {
     unsigned calls;      /* The admin calls that were made while the reset was under way. */
     unsigned late_calls; /* The rounds of admin calls since then. */
     uint64_t next_call_ns;
-    uint64_t queued_wall_s; /* The last time at which the sequencer may have queued a reset. */
-    uint64_t queued_number; /* The client's unsafe head at that time. */
+    uint64_t queued_wall_s;      /* The last time at which the sequencer may have queued a reset. */
+    struct block_id queued_head; /* The client's unsafe head at the last admin call, if known. */
 };
 
 struct first_reset_time {
@@ -36,8 +36,9 @@ struct first_reset_time {
 
 void first_reset_note_status(struct first_reset *r, const struct node_status *status, bool is_sequencing,
                              uint64_t block_time_ms, struct first_reset_time time);
-/* Notes `count` concurrent admin calls that may have reached the client, whose unsafe head is `head_number`. */
-void first_reset_note_calls(struct first_reset *r, unsigned count, uint64_t head_number, struct first_reset_time time);
+/* Notes `count` concurrent admin calls that may have reached the client, whose unsafe head is `head`. */
+void first_reset_note_calls(struct first_reset *r, unsigned count, const struct block_id *head,
+                            struct first_reset_time time);
 /* Allows one call before its interval has passed, because somebody needs to know the sequencer's state now. */
 void first_reset_allow_call(struct first_reset *r);
 

@@ -19,7 +19,7 @@ static struct first_reset_time time_at(uint64_t now_ns)
 
 void monitor_note_admin_calls(struct monitor *m, unsigned count, uint64_t now_ns)
 {
-    first_reset_note_calls(&m->first_reset, count, m->page.last.unsafe_head.number, time_at(now_ns));
+    first_reset_note_calls(&m->first_reset, count, &m->page.last.unsafe_head, time_at(now_ns));
 }
 
 static void watch_first_reset(struct monitor *m, const struct node_status *s, uint64_t now_ns)

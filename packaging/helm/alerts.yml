@@ -179,6 +179,15 @@ groups:
           description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
           runbook: docs/runbooks.md#opconductorsafeheadstandsstill
 
+      - alert: OpConductorBelowSafeMark
+        expr: op_conductor_node_below_safe_mark_seconds > 0 unless on (job, instance) instance:op_conductor_maintenance
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The safe head of {{ $labels.instance }} stays below the safe mark"
+          description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
+          runbook: docs/runbooks.md#opconductorbelowsafemark
+
       - alert: OpConductorL1StandsStill
         expr: op_conductor_node_l1_lag_seconds > 180 unless on (job, instance) instance:op_conductor_maintenance
         for: 1m
@@ -229,6 +238,15 @@ groups:
           summary: "The chain of {{ $labels.job }} is stalled by an unconfirmed L1 reorg"
           description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
           runbook: docs/runbooks.md#opconductorreorgunproven
+
+      - alert: OpConductorOnOrphanedBlocks
+        expr: max by (job) (op_conductor_node_on_orphaned_blocks) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The clients of {{ $labels.job }} stay on blocks that an L1 reorg has orphaned"
+          description: "The chain cannot continue until a client rewinds. `conductorctl doctor` names the last valid block."
+          runbook: docs/runbooks.md#opconductoronorphanedblocks
 
       - alert: OpConductorStateMismatch
         expr: op_conductor_state_mismatches_total > 0

@@ -15,6 +15,8 @@ options:
   rollup-boost.enabled: true
   rollupboost.ws-url: ws://127.0.0.1:1112
   websocket.server-port: 8546
+  # rollup-boost cannot serve txpool_status, which the warning of empty blocks needs.
+  healthcheck.execution-p2p-rpc-url: http://127.0.0.1:8545
 ports:
   - {name: gossip, port: 9222}
   - {name: execution-p2p, port: 30303}
@@ -26,8 +28,8 @@ volumes:
   - {name: keys, secret: {secretName: op-node, defaultMode: 0440}}
   - {name: execution-keys, secret: {secretName: op-reth, defaultMode: 0440}}
 execution:
-  # The conductor checks rollup-boost here, and op-batcher's miner_setMaxDASize reaches the builder too. rollup-boost
-  # cannot serve txpool_status, so there is no warning of empty blocks. engine.rpc stays with op-reth.
+  # The conductor checks rollup-boost here, and op-batcher's miner_setMaxDASize reaches the builder too. engine.rpc
+  # stays with op-reth.
   url: http://127.0.0.1:8081
   container:
     args:
@@ -42,6 +44,7 @@ execution:
       - --nat=none
       - --p2p-secret-key=/keys/p2p-$(POD_INDEX)
       # The builders receive transactions and missed blocks from these peers. op-reth p2p enode p2p-0 prints ENODE_0.
+      # If op-node follows op-supernode, add the supernode's execution client (docs/clients.md).
       - &peers --trusted-peers=enode://ENODE_0@op-conductor-0:30303,enode://ENODE_1@op-conductor-1:30303,enode://ENODE_2@op-conductor-2:30303
     volumeMounts:
       - {name: chain, mountPath: /data}

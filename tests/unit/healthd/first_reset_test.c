@@ -6,6 +6,8 @@
 #define WALL_S UINT64_C(1800000000)
 #define BLOCK_MS 2000
 
+static const struct block_id head = {100, {1}};
+
 static struct first_reset_time at(uint64_t seconds)
 {
     return (struct first_reset_time){.now_ns = (1 + seconds) * S_NS, .wall_s = WALL_S + seconds};
@@ -14,7 +16,7 @@ static struct first_reset_time at(uint64_t seconds)
 static void show(struct first_reset *r, uint64_t seconds, bool has_safe_head, uint64_t timestamp)
 {
     const struct node_status status = {
-        .unsafe_head = {100, {1}}, .unsafe_timestamp = timestamp, .safe_head = {.hash = {has_safe_head}}};
+        .unsafe_head = head, .unsafe_timestamp = timestamp, .safe_head = {.hash = {has_safe_head}}};
     first_reset_note_status(r, &status, false, BLOCK_MS, at(seconds));
 }
 
@@ -29,7 +31,7 @@ static uint64_t play(uint64_t reset_s, uint64_t late_s)
             return resets * reset_s;
         show(&r, s, s >= reset_s, WALL_S - 100);
         if (first_reset_permits_call(&r, at(s).now_ns)) {
-            first_reset_note_calls(&r, 2, 100, at(s));
+            first_reset_note_calls(&r, 2, &head, at(s));
             resets += 2;
         }
     }
@@ -56,7 +58,7 @@ static void test_calls_that_were_made_too_early_extend_the_estimate(void **state
     struct first_reset r = {0};
     (void)state;
     show(&r, 0, false, 0);
-    first_reset_note_calls(&r, 2, 100, at(0));
+    first_reset_note_calls(&r, 2, &head, at(0));
     show(&r, 10, true, 0);
     assert_false(first_reset_permits_call(&r, at(40).now_ns));
     assert_true(first_reset_permits_call(&r, at(50).now_ns));
@@ -66,11 +68,11 @@ static void test_only_a_block_from_after_the_last_call_ends_the_pauses(void **st
 {
     struct first_reset r = {0};
     (void)state;
-    first_reset_note_calls(&r, 2, 90, at(0));
+    first_reset_note_calls(&r, 2, &head, at(0));
     show(&r, 5, true, WALL_S + 2); /* This block may have been queued before the call. */
     assert_false(first_reset_permits_call(&r, at(5).now_ns));
     show(&r, 8, true, WALL_S + 8);
-    first_reset_note_calls(&r, 2, 100, at(8));
+    first_reset_note_calls(&r, 2, &head, at(8));
     assert_true(first_reset_permits_call(&r, at(8).now_ns));
 
     show(&r, 9, false, WALL_S + 8); /* The client has restarted. */
@@ -82,7 +84,7 @@ static void test_a_built_block_ends_the_pauses_whatever_its_timestamp(void **sta
     const struct node_status status = {.unsafe_head = {101, {1}}, .unsafe_timestamp = 1, .safe_head = {1, {1}}};
     struct first_reset r = {0};
     (void)state;
-    first_reset_note_calls(&r, 1, 100, at(0));
+    first_reset_note_calls(&r, 1, &head, at(0));
     first_reset_note_status(&r, &status, false, BLOCK_MS, at(1));
     assert_false(first_reset_permits_call(&r, at(1).now_ns));
     first_reset_note_status(&r, &status, true, BLOCK_MS, at(1));
