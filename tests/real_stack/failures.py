@@ -233,7 +233,8 @@ def large_block(stack, outcome):
     stack.start_machines(others)
 
     def is_built_on():
-        return any(hash_at("el", n, number) == large["hash"] and head(n) > number for n in stack.active())
+        """It makes no admin call, which would keep a restarted base-consensus from sequencing."""
+        return any(head(n) > number and hash_at("el", n, number) == large["hash"] for n in followers)
 
     if outcome.wait("kept", is_built_on, time.time(), "nobody builds on the large block"):
         stack.start_machines([leader])

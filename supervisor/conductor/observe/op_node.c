@@ -137,6 +137,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     /* An execution client that hung when healthd started fails no check, because its address may be a dummy. */
     const bool has_el_answered = n->is_checked && n->health.el_head.number == 0 && h->el_head.number != 0;
     const bool has_started = n->health.client.is_in_first_reset != 0 && h->client.is_in_first_reset == 0;
+    if (h->client.fault != n->health.client.fault || !block_id_equal(&h->client.block, &n->health.client.block))
+        n->fault_ns = now_ns;
     const uint32_t kind = n->health.client.kind;
     n->health = *h;
     if (h->client.kind == CLIENT_AUTO)

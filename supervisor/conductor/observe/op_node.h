@@ -60,6 +60,7 @@ struct op_node {
     /* After the execution client has rewound, a running sequencer gets no commit permit before this time. The field is
      * cleared when the execution client reaches the consensus head. */
     uint64_t el_rewound_until_ns;
+    uint64_t fault_ns;           /* Since when healthd has reported the current health.client.fault. */
     uint64_t follower_commit_ns; /* When a commit last arrived while this node did not lead, or 0. */
     uint64_t moved_ns;           /* When op-node's unsafe head last rose, or 0 if it never has. */
     uint64_t l1_timestamp;       /* The timestamp of the newest L1 head that op-node has reported. */

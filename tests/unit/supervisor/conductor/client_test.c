@@ -182,6 +182,18 @@ static void test_a_restart_that_has_not_helped_is_not_repeated_soon(void **state
     assert_non_null(restart_policy_for_fault(&facts, &tried).why);
 }
 
+static void test_base_consensus_gets_time_for_a_slow_import(void **state)
+{
+    (void)teardown(state);
+    f = fake_new("a", true);
+    follow_with(CLIENT_BASE);
+    f->more.client.fault = CLIENT_FAULT_STUCK;
+    stay(11000, 10, NODE_NO);
+    assert_int_equal(f->node_kills, 0);
+    stay(2000, 10, NODE_NO);
+    assert_int_equal(f->node_kills, 1);
+}
+
 static void test_which_unmanaged_client_is_reset_for_a_gap(void **state)
 {
     static const struct {
@@ -416,6 +428,7 @@ int main(void)
         T(test_which_client_is_killed_before_a_commit_error),
         T(test_which_fault_gets_a_restart),
         T(test_a_restart_that_has_not_helped_is_not_repeated_soon),
+        T(test_base_consensus_gets_time_for_a_slow_import),
         T(test_which_unmanaged_client_is_reset_for_a_gap),
         T(test_which_hang_gets_a_restart),
         T(test_restarts_for_hangs_back_off),
