@@ -135,7 +135,10 @@ static bool is_available(const struct rollout *r, const struct rollout_pod *pod,
 /* Returns whether the controller of Kubernetes 1.37 would delete a pod that is not available, while another pod is not
  * available either. For example, all members are resumed during an update. They are ready at once, but available only
  * about 9 s later, and ending the hold in between would stop all outdated pods together. If no update is running, the
- * next one makes every pod outdated. */
+ * next one makes every pod outdated.
+ *
+ * A running update also waits for a single such pod. Otherwise the controller deletes it out of order, the guard holds
+ * the update back again, and the pod can return with its old revision and repeat this forever. */
 static bool risks_joint_deletion(const struct rollout *r, int64_t now_s)
 {
     const bool is_unfinished = rollout_is_unfinished(r);
@@ -150,7 +153,7 @@ static bool risks_joint_deletion(const struct rollout *r, int64_t now_s)
         if (!pod->is_terminating && (!is_unfinished || rollout_is_outdated(r, pod)))
             deletable++;
     }
-    return deletable > 0 && unavailable > 1;
+    return deletable > 0 && (unavailable > 1 || is_unfinished);
 }
 
 static bool is_scaling_down(const struct rollout *r)

@@ -21,6 +21,8 @@
 #define SUCCESS_THRESHOLD 4
 #define FAILURE_THRESHOLD 3
 #define STOP_MS 5000
+#define QUICK_STOP_MS 2000
+#define ON_DELETE_DELAY_MS 3000 /* The guard first makes its own pods unready. */
 #define START_MS 4000
 #define OUTAGE_MS 4000
 
@@ -30,6 +32,7 @@ enum scenario {
     PAUSE,     /* All members are paused at the event, and the pause ends only with a restart. */
     CRASH,     /* Member 1 is down for a moment after the event. */
     RECOVERY,  /* All members were down until shortly before the update. */
+    EVICTION,  /* Pods stop quickly, and pod 0 was evicted shortly before the update. */
     REPAIR,    /* Pod 0 cannot start with the old revision. */
     BAD_UPDATE /* No pod can start with the update, and pod 0 is evicted after the event. */
 };
@@ -45,7 +48,7 @@ struct world {
     enum scenario scenario;
     bool is_1_37, assumes_order, lacks_status_right;
     unsigned replicas;
-    int64_t event_ms, now_ms, locked_until_s;
+    int64_t event_ms, now_ms, locked_until_s, guard_ready_ms;
     struct pod pods[5];
     const char *current_revision, *update_revision;
     bool is_held, is_on_delete, is_guard_ready;
@@ -104,7 +107,7 @@ static void delete_pod(struct world *w, struct pod *pod)
 
 static void run_kubelet(struct world *w, struct pod *pod)
 {
-    if (pod->deleted_ms != 0 && w->now_ms >= pod->deleted_ms + STOP_MS) {
+    if (pod->deleted_ms != 0 && w->now_ms >= pod->deleted_ms + (w->scenario == EVICTION ? QUICK_STOP_MS : STOP_MS)) {
         const char *revision = w->is_held && !w->is_on_delete ? w->current_revision : w->update_revision;
         *pod = (struct pod){.revision = revision, .created_ms = w->now_ms, .changed_ms = w->now_ms};
     }
@@ -211,8 +214,13 @@ static void run_guard(struct world *w)
         assert_string_equal(plan.current_revision, w->current_revision);
     w->current_revision = plan.current_revision;
     w->is_held = plan.is_held;
-    w->is_on_delete = plan.is_on_delete;
     w->is_guard_ready = !plan.looks_complete;
+    if (w->is_guard_ready)
+        w->guard_ready_ms = w->now_ms;
+    if (plan.is_on_delete && !w->is_on_delete && rollout_is_unfinished(&r) &&
+        w->now_ms < w->guard_ready_ms + ON_DELETE_DELAY_MS)
+        return;
+    w->is_on_delete = plan.is_on_delete;
     if (plan.is_on_delete)
         w->has_used_on_delete = true;
     if (plan.replace != NULL) {
@@ -231,6 +239,8 @@ static void apply_events(struct world *w)
     }
     if (w->scenario == BAD_UPDATE && w->now_ms == w->event_ms + STOP_MS + 1000)
         w->pods[0].deleted_ms = w->now_ms - STOP_MS;
+    if (w->scenario == EVICTION && w->now_ms == UPDATE_MS - 1000 - (w->event_ms - UPDATE_MS) / 4 / TICK_MS * TICK_MS)
+        w->pods[0].deleted_ms = w->now_ms;
     if (w->now_ms == UPDATE_MS)
         w->update_revision = "new";
 }
@@ -264,7 +274,7 @@ static const char *find_fault(const struct world *w)
     if (w->has_used_on_delete && (w->scenario == HEALTHY || !w->lacks_status_right))
         return "the guard used OnDelete needlessly";
     /* The guard cannot anticipate a failure, so the manual lists the moment after one as a limit. */
-    if (w->has_misled_helm && w->scenario != CRASH && w->scenario != PAUSE)
+    if (w->has_misled_helm && w->scenario != CRASH && w->scenario != PAUSE && w->scenario != EVICTION)
         return "helm --wait returned early";
     return NULL;
 }
