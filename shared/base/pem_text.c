@@ -82,6 +82,8 @@ const char *pem_text_find_mistake(const char *text, size_t len)
             const char *mistake = find_mistake_in_begin(line);
             if (mistake != NULL)
                 return mistake;
+            if (is_in_block)
+                return "has a PEM block without an END line, so the next block is not read: paste all of it";
             is_in_block = true;
         } else if (has_marker(line, "END ")) {
             if (!is_in_block)

@@ -106,9 +106,14 @@ static bool has_shell_expansion(const char *text)
 
 static bool has_placeholder(const char *text)
 {
-    static const char *const marks[] = {"{{", "...", "YOUR_", "YOUR-", "CHANGEME", "CHANGE_ME", "REPLACE_ME"};
+    /* The words count only in these spellings, because your-chain and exchangemeta are plausible names. */
+    static const char *const marks[] = {"{{",           "YOUR_",    "YOUR-",     "your-api-key",
+                                        "your_api_key", "CHANGEME", "CHANGE_ME", "REPLACE_ME"};
+    const char *dots = strstr(text, "...");
+    if (dots != NULL && !is_in_credentials(text, dots))
+        return true;
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-        if (strcasestr(text, marks[i]) != NULL)
+        if (strstr(text, marks[i]) != NULL)
             return true;
     for (const char *at = text; (at = strpbrk(at, "<{")) != NULL; at++) {
         const size_t len = strspn(at + 1, LETTERS DIGITS "_-. ");
@@ -212,6 +217,8 @@ static const char *find_mistake_in_path(const char *text)
 static const char *find_mistake_in_endpoint(const char *text)
 {
     const char *rest = strstr(text, "://");
+    if (strncasecmp(text, "http//", 6) == 0 || strncasecmp(text, "https//", 7) == 0)
+        return "has no colon after its scheme";
     if (rest == NULL)
         return NULL;
     rest += strlen("://");
@@ -219,6 +226,15 @@ static const char *find_mistake_in_endpoint(const char *text)
         return "has two schemes: remove one";
     if (*rest == '/')
         return "has no host after its scheme (for a socket, give only the path)";
+    if (strstr(rest, ",http") != NULL || strstr(rest, ",ws") != NULL)
+        return "is a list, which counts as one URL: give only one";
+    if (strstr(rest, "&amp;") != NULL || strchr(rest, '\\') != NULL)
+        return "has an escape from HTML or from a shell, which counts as a part of the URL: remove it";
+    const char *path = rest + strcspn(rest, "/?#"), *at = strchr(path, '@');
+    if (strncmp(path, "/:", 2) == 0)
+        return "has a slash before its port, which makes the port a part of the path: remove the slash";
+    if (*path == '/' && at != NULL && strchr(at, ':') != NULL)
+        return "seems to have a slash in its password, which ends the host name: write %2F";
     const struct url_server server = url_find_server(text);
     if (server.port != 0 && server.host[0] != '\0')
         return find_mistake_in_host(server.host);

@@ -166,6 +166,9 @@ static const char *find_mistake_in_command(char *const *argv)
         const bool is_short_option = (*word)[0] == '-' && (*word)[1] != '-' && equals == NULL;
         if (is_short_option && (*word)[strlen(*word) - 1] == 'c')
             break;
+        const char *after_descriptor = *word + strspn(*word, "12&");
+        if (*after_descriptor == '>' || strcmp(*word, "|") == 0 || strcmp(*word, "&&") == 0)
+            return "has a shell operator, which op-node gets as an argument: remove it, or use a start script";
         mistake = typing_find_mistake(TYPED_TEXT, *word);
         if (mistake == NULL && equals != NULL)
             mistake = typing_find_mistake(TYPED_TEXT, equals + 1);

@@ -48,6 +48,7 @@ ACCEPTED = (
     ('rollout.image="op-conductor:0.3.0"', "needs-this-right"),
     ('opNode.container.args=["--metrics.enabled","--metrics.port",7301]', "kind: StatefulSet"),
     ('opNode.container.args=["--metrics.enabled=false"]', "kind: StatefulSet"),
+    (f'{NODE_METRICS},opNode.container.command=["/scripts/start-op-node.sh"]', "kind: StatefulSet"),
     (f'{NODE_METRICS},opNode.container.env=[{{"name":"OP_NODE_METRICS_PORT","value":"7301"}}]', "kind: StatefulSet"),
     (f'{NODE_METRICS},opNode.container.envFrom=[{{"configMapRef":{{"name":"mine"}}}}]', "kind: StatefulSet"),
     (f'{NODE_METRICS},opNode.container.command=["kona-node"]', "kind: StatefulSet"),

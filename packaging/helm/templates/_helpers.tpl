@@ -74,7 +74,8 @@ refused: other clients have other defaults, and envFrom or a different address c
   {{- $parts := regexSplit `[=\s]+` (trimPrefix "-metrics." .) 2 }}
   {{- $_ := set $settings (first $parts) (rest $parts | first | default "true") }}
 {{- end }}
-{{- $isOpNode := contains "op-node" (toString (first ($node.command | default list) | default $node.image)) }}
+{{- /* A wrapper may choose the port itself, so only the program and the image of that very name count. */}}
+{{- $isOpNode := regexMatch `(^|/)op-node([:@][^/]*)?$` (toString (first ($node.command | default list) | default $node.image)) }}
 {{- $takesPort := and (has (lower ($settings.enabled | default "")) (list "true" "t" "1")) (eq ($settings.port | default "7300") "7300") }}
 {{- $needsPort := and (eq (toString (get $flags "metrics.enabled")) "true") (not (hasKey $flags "metrics.addr")) }}
 {{- if and $isOpNode $takesPort $needsPort (or $settings.port (not $node.envFrom)) }}

@@ -6,7 +6,7 @@
 {{/* "true" if the tag names a guard of 0.3.0, which cannot work without patching the StatefulSet's status. */}}
 {{- define "op-conductor.needsStatus" }}
 {{- $rollout := .Values.rollout | default dict }}
-{{- if and (not (kindIs "bool" $rollout.patchStatus)) (regexMatch `:v?0\.3\.[^/]*$` ($rollout.image | default .Values.image)) }}true{{ end }}
+{{- if and (not (kindIs "bool" $rollout.patchStatus)) (regexMatch `:v?0\.3(\.[^/]*)?$` ($rollout.image | default .Values.image)) }}true{{ end }}
 {{- end }}
 
 {{/*

@@ -96,6 +96,14 @@ static void each_kind_has_its_own_mistakes(void **state)
         {TYPED_ENDPOINT, "https://user:$PASSWORD@a", "shell"},
         {TYPED_ENDPOINT, "https://user:pa$sword%40@a/b%2F?c=d", NULL},
         {TYPED_ENDPOINT, "/run/geth.ipc", NULL},
+        {TYPED_ENDPOINT, "http//a:1", "colon"},
+        {TYPED_ENDPOINT, "https://a/key,https://b/key", "list"},
+        {TYPED_ENDPOINT, "https://a/?b=c&amp;d=e", "escape"},
+        {TYPED_ENDPOINT, "https://a/\\?b\\=c", "escape"},
+        {TYPED_ENDPOINT, "http://a/:9545", "slash before"},
+        {TYPED_ENDPOINT, "http://user:12/34@a:9545", "password"},
+        {TYPED_ENDPOINT, "http://user:a...b@seq.your-chain.example/me@work", NULL},
+        {TYPED_PATH, "/srv/exchangemeta", NULL},
         {TYPED_TEXT, "--a=\"b c\", costs $5 ", NULL},
     };
     (void)state;
@@ -122,6 +130,7 @@ static void pem_blocks_that_openssl_skips(void **state)
         {BLOCK "MIIB\n-----END CERTIFICATE-----\n", "without a BEGIN"},
         {BLOCK "-----BEGIN TRUSTED CERTIFICATE-----\n", "plain CERTIFICATE"},
         {BLOCK "MIIB\n", "without a BEGIN"},
+        {"-----BEGIN CERTIFICATE-----\nMIIB\n" BLOCK, "without an END"},
         {BLOCK "-----BEGIN\xc2\xa0"
                "CERTIFICATE-----\n",
          "plain ASCII"},
