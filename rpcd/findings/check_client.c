@@ -183,9 +183,12 @@ static void check_orphaned_blocks(struct doctor_report *r, const struct conducto
                  s->last_good.number);
     else
         snprintf(fix, sizeof fix,
-                 "on every node, stop %s, rewind its execution client to block %" PRIu64 " (0x%" PRIx64
+                 "%son every node, stop %s, rewind its execution client to block %" PRIu64 " (0x%" PRIx64
                  "), and start it again. A restart alone does not help. See 'Client on orphaned blocks' in "
                  "emergencies.md",
+                 s->is_paused
+                     ? "a paused conductor does not stop its sequencer, so run conductorctl unpause --all. Then, "
+                     : "",
                  name, s->last_good.number, s->last_good.number);
     doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_ON_ORPHANED_BLOCKS, fix,
                "an L1 reorg has orphaned the blocks above %" PRIu64 ". %s is still on them, so it must not sequence",

@@ -14,8 +14,9 @@ static void check_safe_head(struct doctor_report *r, const struct conductor_stat
         return;
     if (s->below_safe_mark_s != 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_BELOW_SAFE_MARK,
-                   "with --l2.follow.source, check that source, and peer the execution client with the source's: "
-                   "otherwise the cluster may be building on a replaced block. Without that flag, check op-node's L1 "
+                   "with --l2.follow.source, check that the source is up. If it is, it may have replaced a block that "
+                   "the cluster still builds on: peer the execution client with the source's. Without that flag, check "
+                   "op-node's L1 "
                    "and beacon endpoints, then op-batcher",
                    "op-node's safe head has not risen for %" PRIu64 " s and is block %" PRIu64
                    ", although a quorum has reported block %" PRIu64 " as safe",
@@ -72,12 +73,12 @@ static void report_fork(struct doctor_report *r, const struct conductor_status *
     static const char fix[] = "if this persists, look for discarded blocks in conductorctl timeline, and for invalid "
                               "blocks or an L1 reorg in that op-node's log. Fix the cause, then restart that op-node";
     const struct status_range *discarded = find_discarded(s, m->unsafe_head.number);
-    if (discarded != NULL && client_needs_manual_rewind(s->client.kind))
-        doctor_add(r, DOCTOR_ERROR, m->is_leader ? FINDING_LEADER_FORKED : FINDING_ON_DISCARDED_BLOCKS,
-                   "on that node, rewind the execution client to the block before them. A restart alone does not help. "
-                   "See 'Client on orphaned blocks' in emergencies.md",
-                   "%s on %s still has blocks %" PRIu64 " to %" PRIu64 ", which the cluster has discarded",
-                   client_of(s->client.kind)->name, m->id, discarded->first, m->unsafe_head.number);
+    if (client_needs_manual_rewind(s->client.kind))
+        doctor_add(r, DOCTOR_ERROR, m->is_leader ? FINDING_LEADER_FORKED : FINDING_MEMBER_FORKED,
+                   "if this persists after an L1 reorg, conductorctl timeline shows the block to which the cluster has "
+                   "rewound. Rewind that node's execution client to it, because a restart alone does not help. See "
+                   "'Client on orphaned blocks' in emergencies.md",
+                   "%s on %s is on another branch than the committed chain", client_of(s->client.kind)->name, m->id);
     else if (m->is_leader)
         doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_FORKED, fix,
                    "%s leads, but its op-node is on another branch than the consensus head", m->id);

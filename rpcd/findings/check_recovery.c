@@ -135,6 +135,13 @@ static void report_other_branch(struct doctor_report *r, const struct conductor_
              "adopt-head %" PRIu64 " %.66s --force --dry-run, and repeat it without --dry-run. See 'All op-nodes on "
              "another branch' in emergencies.md",
              head->number, head->hash);
+    /* Such a client stays on blocks that the cluster has already discarded as orphaned, which must not be adopted. */
+    if (client_needs_manual_rewind(s->client.kind))
+        snprintf(
+            fix, sizeof fix, "%s",
+            "if a node that has the committed blocks is down, start it. If conductorctl timeline shows a rewind for "
+            "an L1 reorg, do not adopt the clients' head, but rewind them to that block: see 'Client on orphaned "
+            "blocks' in emergencies.md. Otherwise see 'All op-nodes on another branch' there");
     doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODES_DIVERGED, fix,
                "the chain is stalled at block %" PRIu64
                ": the voters' op-nodes are on another branch, at block %" PRIu64
