@@ -15,7 +15,8 @@
  * not move. */
 #define POLL_FIRST_NS (3 * MS_NS)
 #define POLL_LAST_NS (15 * MS_NS)
-/* If op-node's head has not moved for this long, a replay sends it the missing payloads again. */
+/* If op-node's head has not moved for this long, a replay sends it the missing payloads again. Each MiB of the first
+ * one adds as much. */
 #define REPOST_NS (500 * MS_NS)
 /* op-node counts as stuck if its head has not moved for this long after a replay has sent it the first payload. */
 #define STUCK_NS (3 * REPOST_NS)
@@ -148,6 +149,12 @@ static void announce_imported_block(struct commands *c, const char *text, uint64
         command_call_now(c, STAGE_RESET, now_ns);
 }
 
+/* op-node has to parse each copy of a payload, so repeating a large one too soon only slows down its import. */
+static uint64_t repost_after_ns(const struct commands *c, size_t index)
+{
+    return REPOST_NS * (1 + (payload_json_content_bytes(payloads_get(c->job.records, index)) >> 20));
+}
+
 static void decide(struct commands *c, uint64_t now_ns)
 {
     struct replay_step step;
@@ -181,7 +188,7 @@ static void decide(struct commands *c, uint64_t now_ns)
         break;
     }
     c->post_end = step.needed_end;
-    if (c->next_post < step.first_needed || now_ns - c->progress_ns >= REPOST_NS)
+    if (c->next_post < step.first_needed || now_ns - c->progress_ns >= repost_after_ns(c, step.first_needed))
         c->next_post = step.first_needed;
     post_next(c, now_ns);
 }

@@ -79,7 +79,7 @@ def base_retries_an_invalid_block(s):
     envelope["executionPayload"] |= {"blockHash": "0x" + "11" * 32, "blockNumber": hex(s.el_head(lead) + 20)}
     with s.no_handover():
         n.node_call("admin_postUnsafePayload", envelope)
-        s.wait_restarted(n, pid, 40)
+        s.wait_restarted(n, pid, 60)
         s.wait_caught_up(n)
 
 

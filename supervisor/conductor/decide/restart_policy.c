@@ -53,7 +53,7 @@ struct restart_decision restart_policy_for_fault(const struct facts *f, const st
     case CLIENT_FAULT_STUCK:
         /* A slow import looks the same at first. Interrupting it is costly if the client then needs its first reset. */
         if (op_node_has_quirk(&f->node, QUIRK_RESTARTS_RESET) &&
-            f->now_ns < f->node.fault_ns + LIMIT_RECOVERY_MS * MS_NS)
+            f->now_ns < f->node.fault_ns + LIMIT_LASTING_FAULT_MS * MS_NS)
             return (struct restart_decision){0};
         return (struct restart_decision){.why = "op-node no longer accepts blocks"};
     case CLIENT_FAULT_BLOCK_UNSEEN:

@@ -188,7 +188,7 @@ static void test_base_consensus_gets_time_for_a_slow_import(void **state)
     f = fake_new("a", true);
     follow_with(CLIENT_BASE);
     f->more.client.fault = CLIENT_FAULT_STUCK;
-    stay(11000, 10, NODE_NO);
+    stay(29000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 0);
     stay(2000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 1);
