@@ -198,7 +198,8 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
     }
     if (m->round != NULL || m->node_down)
         return UINT64_MAX;
-    if (m->page.last.client.is_in_first_reset != 0)
+    /* Only a full check that asks the client can end its first reset, and none asks while the client is unreachable. */
+    if (reachable && m->page.last.client.is_in_first_reset != 0)
         m->next_full_ns = min_u64(m->next_full_ns, first_reset_end_ns(&m->first_reset));
     if (m->full_wanted || now_ns >= m->next_full_ns)
         start_round(m, ROUND_FULL, now_ns);

@@ -194,8 +194,10 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     /* op-node counts as gone if every call of the round found its connection refused or broken, unless op-node has
      * meanwhile answered a status call for one of the supervisor's commands. */
     h->node_gone = f->node_gone == f->node_calls && !m->has_answered;
-    if (h->node_gone)
+    if (h->node_gone) {
         m->first_reset = (struct first_reset){0};
+        h->client.is_in_first_reset = 0;
+    }
     if (m->has_answered && !f->check.sync.ok)
         m->full_wanted = true;
     if (f->admin_calls > 0 || !f->node_answered)

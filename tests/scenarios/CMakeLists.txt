@@ -74,7 +74,7 @@ oc_add_scenarios(two_clusters a_lost_majority_comes_back a_leader_loses_its_stor
 oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_again_managed
                  large_block_by_the_engine_api_op_node engine_api_mistakes_are_found_at_start)
 oc_add_scenarios(base_consensus base_restarts_with_a_slow_reset_outside base_builds_on_a_lost_origin
-                 base_is_wedged_before_its_conductor_starts)
+                 base_dies_in_its_first_reset base_is_wedged_before_its_conductor_starts)
 oc_add_scenarios(base_stuck base_retries_an_invalid_block)
 oc_add_scenarios(readers readers_of_the_newest_payload largest_reads_without_tokens
                  idle_connections_at_the_descriptor_limit)

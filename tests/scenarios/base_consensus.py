@@ -1,6 +1,7 @@
 """The quirks of base-consensus that docs/clients.md lists."""
 import json
 import time
+import urllib.request
 
 from blocks import first_on_origin, journal, wait_acknowledged
 from clients import OUTSIDE, assert_one_history, begin_outside, can_lead, frozen_conductor, is_outside, is_ready
@@ -46,6 +47,27 @@ def base_restarts_with_a_slow_reset(s):
     added = [s.count(n, "reset_queued") for n in s.c.nodes]
     assert max(added) <= 3, f"the conductors' calls have added {added} resets"
     assert_one_history(s)
+
+
+@scenario(like="base", **OUTSIDE)
+def base_dies_in_its_first_reset(s):
+    """The health checks keep their pace while the client is gone, although its reset never ended."""
+    def checks():
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=5) as page:
+            return sum(int(line.split()[-1]) for line in page if line.startswith(b"op_conductor_healthchecks_count"))
+
+    n, [port] = s.c.nodes[2], cl.free_ports(1)
+    s.node_flags[n.index] = ["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={port}"]
+    begin_outside(s)
+    n.stop_op_node()
+    n.start_op_node("--sequencer.stopped", "--sim=first_reset_ms=60000")
+    cl.wait_for(lambda: n.status()["client"]["first_reset"], 10, "the reset")
+    n.stop_op_node()
+    before = checks()
+    time.sleep(3)
+    assert 0 < checks() - before < 50, f"{checks() - before} health checks in 3 s"
+    n.start_op_node("--sequencer.stopped")
+    s.wait_ready(n)
 
 
 @scenario(like="base", l1_rpc=True, sim=["--l1-block-time-ms=1000"])
