@@ -147,7 +147,7 @@ read_answers() {
             BOOTSTRAP) case $(lower_case "$value") in
                 true) set_mode bootstrap ;;
                 false) ;;
-                *) refuse_value "$value" "the answer BOOTSTRAP must be true or false" ;;
+                *) refuse_value "$value" "the answer BOOTSTRAP=$value must be true or false" ;;
             esac ;;
             JOIN) set_mode join; join=$value ;;
             SET) add_setting "$value" ;;
