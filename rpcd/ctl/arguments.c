@@ -216,8 +216,8 @@ static bool is_worker(const char *name)
 
 int arguments_check(const struct command *c, struct ctl_request *req)
 {
-    const uint64_t limit = req->limit != NULL ? strtoull(req->limit, NULL, 10) : 1;
-    if (limit == 0 || limit > strtoull(EVENT_PAGE_LIMIT, NULL, 10))
+    /* The conductor itself refuses a limit above its maximum, and scripts have always got the exit code 1 for that. */
+    if (req->limit != NULL && strtoull(req->limit, NULL, 10) == 0)
         return refuse(req, "--limit needs a number from 1 to " EVENT_PAGE_LIMIT);
     for (unsigned i = 0; i < req->word_count; i++) {
         char label[CTL_LABEL_SIZE];

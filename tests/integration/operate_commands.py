@@ -121,7 +121,7 @@ def looking_back(c):
     assert any(e["subject"] == "pause" and e["node"] != asked.name and "alice" in e["by"] for e in events)
     assert len(timeline(asked, "--limit", "4")) == 4
     assert asked.ctl("timeline", "--since", "2", "--limit", "3") == asked.ctl("events", "--since", "2", "--limit", "3")
-    assert asked.ctl("timeline", "--limit", "1001", code=2).count("\n") == 1
+    assert asked.ctl("timeline", "--limit", "1001", code=1).count("\n") == 1
     command = [c.bin_dir / "conductorctl", "--rpc", f"127.0.0.1:{asked.rpc_port}", "timeline", "-f", "--limit=1"]
     with subprocess.Popen(command, env={**os.environ, "OP_CONDUCTOR_RPC_JWT_SECRET": str(c.dir / "jwt.hex")}, bufsize=0,
                           stdout=subprocess.PIPE) as follower:

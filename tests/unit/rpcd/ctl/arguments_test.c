@@ -63,7 +63,7 @@ static void usage_errors_name_their_cause(void **state)
         {{"--rpc", "fd00::1:8547", "leader"}, "brackets"},
         {{"--rpc", "ws://a:1", "leader"}, "use http://"},
         {{"events", "--limit", "0"}, "1 to 1000"},
-        {{"timeline", "--limit", "1001"}, "1 to 1000"},
+        {{"timeline", "--limit", "00"}, "1 to 1000"},
         {{"events", "--since", "18446744073709551616"}, "needs a number"},
         {{"restart", "RPCD"}, "no such worker"},
         {{"backup", "$DIR", "to"}, "not expanded"},
