@@ -98,7 +98,7 @@ static void read_idle(struct polled_socket *s)
     } else if (n == 0 || errno != EAGAIN) {
         poll_for(s, 0);
         if (s->reports_loss)
-            s->client->lost(s->client->lost_ctx);
+            outbound_note_loss(s->client);
     }
 }
 

@@ -37,8 +37,7 @@ static size_t on_data(char *data, size_t size, size_t count, void *ctx)
 static void on_done(void *ctx, CURLcode code)
 {
     struct outbound_call *call = ctx;
-    const struct outbound *o = call->client;
-    const bool is_provider = outbound_find_endpoint(o, call->url)->is_provider;
+    const bool is_provider = outbound_find_endpoint(call->client, call->url)->is_provider;
     struct curl_header *header = NULL;
     long status = 0;
     (void)curl_easy_getinfo(call->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
@@ -54,8 +53,8 @@ static void on_done(void *ctx, CURLcode code)
         curl_transfer_explain(&call->transfer, code, &call->reply);
     }
     /* The call may have taken the last idle connection of a server that was exiting, which leaves none to watch. */
-    if (call->reply.rc == -ECONNRESET && call->has_reused_connection && !is_provider && o->lost != NULL)
-        o->lost(o->lost_ctx);
+    if (call->reply.rc == -ECONNRESET && call->has_reused_connection && !is_provider)
+        outbound_note_loss(call->client);
     outbound_set_state(call, OUTBOUND_DONE);
 }
 

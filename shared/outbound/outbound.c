@@ -27,6 +27,12 @@ void outbound_set_state(struct outbound_call *call, enum outbound_call_state sta
     uv_idle_start(&call->client->dispatcher, dispatch);
 }
 
+void outbound_note_loss(struct outbound *o)
+{
+    o->has_loss = o->lost != NULL;
+    uv_idle_start(&o->dispatcher, dispatch);
+}
+
 static void release_transport(struct outbound_call *call)
 {
     pool_drop(call->stream);
@@ -112,6 +118,11 @@ static void dispatch(uv_idle_t *dispatcher)
 {
     struct outbound *o = dispatcher->data;
     for (unsigned i = 0; i < OUTBOUND_CALLS_MAX; i++) {
+        if (o->has_loss) {
+            o->has_loss = false;
+            o->lost(o->lost_ctx);
+            continue;
+        }
         struct outbound_call *call = o->calls;
         while (call != NULL && call->state != OUTBOUND_DONE)
             call = call->next;

@@ -25,6 +25,7 @@ struct outbound {
     unsigned closing_count;
     outbound_lost_fn lost;
     void *lost_ctx;
+    bool has_loss; /* `lost` is due to be called. */
 };
 
 /* One libcurl easy handle, which performs an HTTP request or provides the connection for a WebSocket. */
@@ -70,6 +71,9 @@ const struct outbound_endpoint *outbound_find_endpoint(const struct outbound *o,
 /* Sets the call's state. The next loop iteration then delivers the reply if the call is done, or starts the call if it
  * is waiting. */
 void outbound_set_state(struct outbound_call *call, enum outbound_call_state state);
+/* Has the `lost` callback called later, because it may start or cancel calls, which libcurl forbids in its callbacks.
+ */
+void outbound_note_loss(struct outbound *o);
 
 /* ---- curl_loop.c ---- */
 
