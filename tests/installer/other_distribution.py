@@ -101,12 +101,26 @@ def with_apt(scratch):
     assert "tar.gz" in system.run(SCRIPT, "--package").stderr
 
 
+def on_debian_without_root(scratch):
+    """The README promises that its commands install what they need."""
+    system = System(scratch, "ID=debian\nVERSION_ID=12\n", user=1000)
+    system.add("dpkg-query", "exit 1")
+    system.add("sudo", 'echo "$@" > installed')
+    assert system.run(SCRIPT, "--tests").returncode == 0 and system.installed == [str(SCRIPT), "--tests"]
+
+    system.add("sudo", "exit 1")
+    done = system.run(SCRIPT, "--tests")
+    assert done.returncode == 1 and "'packaging/install-deps --tests' once as root" in done.stderr, done
+    assert not system.was_changed
+
+
 def main(scratch):
     if System(scratch, UBUNTU).run("true").returncode != 0:
         print("skipped: this test needs namespaces")
         return SKIPPED
     with_dnf(scratch)
     with_apt(scratch)
+    on_debian_without_root(scratch)
     return 0
 
 
