@@ -13,6 +13,7 @@ While it runs, you can use these in a second terminal:
   packaging/devnet pause [NODE]         pauses one node, or all
   packaging/devnet resume [NODE]        resumes one node, or all
   packaging/devnet transfer [NODE]      hands leadership over to another node
+  packaging/devnet ctl ARGUMENTS        runs conductorctl with these arguments on the first node that answers
   packaging/devnet stop                 stops the cluster
 """
 import argparse
@@ -150,7 +151,7 @@ class Devnet:
                  f"{time.strftime('%H:%M:%S')}   Ctrl-C stops all")
         lines = table.render(rows, title, color=True)
         lines.append(table.DIM + "second terminal: packaging/devnet kill leader | kill op-node@leader | transfer | "
-                     "pause | resume | status" + table.RESET)
+                     "ctl doctor" + table.RESET)
         if self.drawn:
             sys.stdout.write(f"\033[{self.drawn}A")
         sys.stdout.write("".join(f"\033[2K{line}\n" for line in lines))
@@ -239,6 +240,13 @@ class Remote:
         cl.send_signal(pid, signal.SIGKILL)
         print(f"killed {role} of {node.name} (pid {pid})")
 
+    def run_conductorctl(self, bin_dir, words):
+        node = next((n for n in self.cluster.nodes if n.try_status()), None)
+        if not node:
+            fail("no node answers at the moment")
+        program = str(pathlib.Path(bin_dir) / "conductorctl")
+        os.execv(program, [program, "--rpc", f"http://127.0.0.1:{node.rpc_port}", *words])
+
     def run(self, command, argument):
         if command == "status":
             rates = table.Rates()
@@ -272,7 +280,7 @@ def parse_args():
                                      usage="packaging/devnet [COMMAND [TARGET]] [OPTIONS]", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("command", nargs="?", default="run",
-                        choices=["run", "status", "kill", "pause", "resume", "transfer", "stop"], help=argparse.SUPPRESS)
+                        choices=["run", "status", "kill", "pause", "resume", "transfer", "ctl", "stop"], help=argparse.SUPPRESS)
     parser.add_argument("argument", nargs="?", help=argparse.SUPPRESS)
     parser.add_argument("--nodes", type=int, default=3, help="number of nodes (default: 3)")
     parser.add_argument("--block-time", type=int, default=1000, metavar="MS", help="time between two blocks (default: 1000)")
@@ -282,7 +290,9 @@ def parse_args():
     parser.add_argument("--for", type=float, dest="seconds", metavar="SECONDS", help="stop after this time")
     parser.add_argument("--bin-dir", default=str(cl.ROOT / "build/release/bin"), help=argparse.SUPPRESS)
     parser.add_argument("--verbose", action="store_true", help="print everything that the final check of the chain found")
-    args = parser.parse_args()
+    own_end = sys.argv.index("ctl") + 1 if "ctl" in sys.argv else len(sys.argv)
+    args = parser.parse_args(sys.argv[1:own_end])
+    args.ctl_words = sys.argv[own_end:]
     if args.argument and args.command in ("run", "status", "stop"):
         parser.error(f"{args.command} takes no target. This ends one node: packaging/devnet kill {args.argument}")
     if not 1 <= args.nodes <= 9:
@@ -315,6 +325,8 @@ def prepare_dir(directory):
 
 def main():
     args = parse_args()
+    if args.command == "ctl":
+        Remote(args.dir).run_conductorctl(args.bin_dir, args.ctl_words)
     if args.command != "run":
         try:
             Remote(args.dir).run(args.command, args.argument)
