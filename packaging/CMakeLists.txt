@@ -45,8 +45,8 @@ if(OC_DEBIAN_PACKAGE)
   # The image includes this directory, but not the manual.
   install(FILES archive/SOURCES.md DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor)
   # All pages, because they link to each other.
-  file(GLOB pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md ${CMAKE_SOURCE_DIR}/docs/*.png)
-  install(FILES ${CMAKE_SOURCE_DIR}/README.md ${pages} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
+  install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
+  install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   configure_file(debian/changelog.in changelog)
   oc_install_compressed(${CMAKE_CURRENT_BINARY_DIR}/changelog changelog.gz ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   set(CPACK_GENERATOR DEB)

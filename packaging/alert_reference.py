@@ -1,4 +1,4 @@
-"""Renders the Prometheus alert rules as docs/alerts.md, for packaging/generate-docs."""
+"""Renders the Prometheus alert rules as docs/reference/alerts.md, for packaging/generate-docs."""
 import re
 
 INTRODUCTION = """# Alerts
@@ -8,7 +8,7 @@ INTRODUCTION = """# Alerts
 `critical` means that users are affected or are about to be, so page the on-call engineer. A `warning` can go to a
 ticket queue: the cluster has lost redundancy, has recovered by itself, or needs attention within days.
 `OpConductorEmptyBlocks` is also only a warning, because outsiders can cause it. See also the
-[setup](runbooks.md#alert-and-dashboard-setup) and the [metrics](metrics.md).
+[setup](../monitoring.md#alert-and-dashboard-setup) and the [metrics](metrics.md).
 
 A stall pages after 10 s without a leader, after 15 s without a sequencer, after 30 s without any conductor, and
 otherwise after 75 s without a block, plus the scrape and evaluation intervals. A leader that only Prometheus cannot
@@ -52,18 +52,6 @@ groups:
         labels: {job: OLD_JOB_NAME}
 ```
 
-## Members of release 0.2.0
-
-Load the new rules before you upgrade. They work with older members, with these differences:
-
-* A requested restart of an old member's op-node or worker raises `OpConductorWorkerRestarted`. `node stop` raises
-  warnings unless the node is drained.
-* Old members raise `OpConductorPeerLost` for a drained node that is down, and after their own removal.
-* An old non-voter counts as a failover target, and an old member's RPC certificate is not monitored.
-* In a mixed cluster, `OpConductorLeadershipUnsettled` sees only the failovers that upgraded members count.
-* `OpConductorNoLeader` and `OpConductorNobodySequences` fire up to 15 s or one scrape interval later. They also fire
-  if Prometheus can reach neither the leader nor half of the targets.
-
 ## Rules
 
 An alert fires once its condition has held for the `for` duration, and its name links to its runbook. Names with a
@@ -76,7 +64,7 @@ colon are recording rules, which the rule file explains.
 def table_row(rule: str) -> str:
     """`rule` is the text after "- alert: ". Each field must be on one line."""
     fields = dict(re.findall(r"^ +(?:labels: \{)?(\w+): (.+)$", rule, re.M))
-    link = f"[{rule.split()[0]}]({fields['runbook'].removeprefix('docs/')})"
+    link = f"[{rule.split()[0]}](../{fields['runbook'].removeprefix('docs/')})"
     condition = fields["expr"].replace("|", "\\|")
     return f"| {link} | {fields['severity'].rstrip('}')} | {fields.get('for', '0s')} | `{condition}` |"
 

@@ -1,6 +1,7 @@
-"""Renders conductorctl's help as docs/conductorctl.md and as a man page, for packaging/generate-docs."""
+"""Renders conductorctl's help as docs/reference/conductorctl.md and as a man page, for packaging/generate-docs."""
 import dataclasses
 import pathlib
+import posixpath
 import re
 import subprocess
 import textwrap
@@ -63,8 +64,8 @@ def markdown_parts(general: Help, commands: dict[str, Help]) -> Iterator[str]:
         if page.rows("Options"):
             yield markdown_options(page)
         yield f"Examples:\n\n```sh\n{page.sections['Examples']}\n```"
-        target = page.sections["Manual"].removeprefix("docs/")
-        yield f"See [{target.partition('#')[0]}]({target})."
+        target = posixpath.relpath(page.sections["Manual"], "docs/reference")
+        yield f"See [{posixpath.basename(target).partition('#')[0]}]({target})."
 
 
 def roff(text: str) -> str:

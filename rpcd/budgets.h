@@ -1,5 +1,5 @@
-/* The budgets that bound rpcd's memory and file descriptors. docs/architecture.md states their sum. Commits never share
- * a budget with other requests, so that readers cannot starve them. */
+/* The budgets that bound rpcd's memory and file descriptors. docs/reference/limits.md states their sum. Commits never
+ * share a budget with other requests, so that readers cannot starve them. */
 #ifndef OC_RPCD_BUDGETS_H
 #define OC_RPCD_BUDGETS_H
 

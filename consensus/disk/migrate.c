@@ -1,6 +1,6 @@
-/* Migrates the storage directory from earlier formats (docs/formats.md). Never delete a migration, because an upgrade
- * may skip releases. Each migration writes the identity file last, so that the next start repeats an interrupted
- * one. */
+/* Migrates the storage directory from earlier formats (docs/internals/formats.md). Never delete a migration, because an
+ * upgrade may skip releases. Each migration writes the identity file last, so that the next start repeats an
+ * interrupted one. */
 #include "consensus/disk/storage_internal.h"
 #include "consensus/entries/level.h"
 #include "shared/base/err.h"

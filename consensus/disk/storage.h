@@ -4,8 +4,8 @@
  *
  *   storage_open → [storage_bootstrap] → storage_recover → storage_start → event loop
  *
- * docs/formats.md describes the files. An earlier release's files are migrated. A later release's files are refused
- * with OC_EVERSION, and nothing is written or removed. storage_recover.c explains which damage is tolerated.
+ * docs/internals/formats.md describes the files. An earlier release's files are migrated. A later release's files are
+ * refused with OC_EVERSION, and nothing is written or removed. storage_recover.c explains which damage is tolerated.
  */
 #ifndef OC_CONSENSUS_DISK_STORAGE_H
 #define OC_CONSENSUS_DISK_STORAGE_H

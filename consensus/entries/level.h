@@ -3,7 +3,7 @@
  * level. Members of different releases can therefore share a cluster, and a member can be downgraded.
  *
  * To add a kind of entry or message, raise LEVEL_HIGHEST, and use the new kind only from that level on
- * (docs/formats.md).
+ * (docs/reference/releases.md).
  */
 #ifndef OC_CONSENSUS_ENTRIES_LEVEL_H
 #define OC_CONSENSUS_ENTRIES_LEVEL_H

@@ -7,8 +7,8 @@
  * of the part}. A chunk's payload checksum also covers the earlier chunks of the same part, so the last chunk carries
  * the checksum of the whole part.
  *
- * docs/formats.md says what may change between releases. A hello or status report may gain fields at its end, which an
- * older receiver ignores. An unknown readiness reason is decoded as READY_UNKNOWN. The header has this layout:
+ * docs/internals/formats.md says what may change between releases. A hello or status report may gain fields at its end,
+ * which an older receiver ignores. An unknown readiness reason is decoded as READY_UNKNOWN. The header has this layout:
  *
  *   0 magic u32 | 4 version u8 | 5 kind u8 | 6 flags u8 | 7 library message version u8
  *   8 payload bytes u32 | 12 payload crc u32 | 16 term u64 | 24 a | 32 b | 40 c | 48 d (u64 each)

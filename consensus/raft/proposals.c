@@ -43,7 +43,8 @@ int driver_propose(struct driver *d, uint64_t now_ms, struct entry *e, uint64_t 
     return rc;
 }
 
-/* A barrier's first byte is its version. Each barrier has the lowest version that describes it (docs/formats.md). */
+/* A barrier's first byte is its version. Each barrier has the lowest version that describes it
+ * (docs/internals/formats.md). */
 enum { BARRIER_VERSION_ANY, BARRIER_VERSION_WITHOUT_COMMIT };
 
 static struct entry *barrier_new(uint8_t version)

@@ -1,4 +1,5 @@
-/* Encodes the state machine as a Raft snapshot, and decodes the snapshots of every release (docs/formats.md). */
+/* Encodes the state machine as a Raft snapshot, and decodes the snapshots of every release
+ * (docs/internals/formats.md). */
 #ifndef OC_CONSENSUS_STATE_STATE_SNAPSHOT_H
 #define OC_CONSENSUS_STATE_STATE_SNAPSHOT_H
 

@@ -86,4 +86,4 @@ def check_host(host: Host, hosts: list[Host]) -> None:
         if need not in host.facts:
             raise Failure(f"{host.name} has no {need}")
     if "first_release" in host.facts:
-        raise Failure(f"{host.name} runs 0.1.0-alpha, which needs other steps: see docs/upgrading.md")
+        raise Failure(f"{host.name} runs 0.1.0-alpha, which needs other steps: see docs/reference/releases.md")

@@ -15,7 +15,7 @@ replicas: 3
 # Set this only for a new chain. The cluster then starts sequencing without "conductorctl unpause".
 startActive: false
 
-# Flags of op-conductor (docs/configuration.md). They override those that the chart sets.
+# Flags of op-conductor (docs/reference/configuration.md). They override those that the chart sets.
 options:
   healthcheck.interval: 1
   healthcheck.unsafe-interval: 10

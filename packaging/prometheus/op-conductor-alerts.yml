@@ -1,7 +1,7 @@
-# Alerts on the metrics of op-conductor (docs/metrics.md). The runbook annotation of each alert points into the manual.
+# Alerts on the metrics of op-conductor (docs/reference/metrics.md). The runbook annotation of each alert points into the manual.
 #
 # Scrape each cluster under its own job, at least every 30 s. "critical" means that users are affected or are about to be.
-# Planned work raises no fault alert. docs/alerts.md explains both rules.
+# Planned work raises no fault alert. docs/reference/alerts.md explains both rules.
 groups:
   - name: op-conductor
     rules:
@@ -25,7 +25,7 @@ groups:
         expr: group by (job) (op_conductor_node_unsafe_head_number == 0 and op_conductor_node_unsafe_lag_seconds == 0 and op_conductor_healthy == 1) unless on (job) op_conductor_unsafe_head_number > 0
 
       # 1 for every job that has ever had a conductor. The rule reads its own result, so a cluster whose targets have vanished
-      # is remembered for as long as the outage lasts. An operator's job:op_conductor_retired series ends that (docs/alerts.md).
+      # is remembered for as long as the outage lasts. An operator's job:op_conductor_retired series ends that (docs/reference/alerts.md).
       - record: job:op_conductor_expected
         expr: group by (job) (op_conductor_up) or 0 * group by (job) (job:op_conductor_retired) or group by (job) (last_over_time(job:op_conductor_expected[1d]) == 1)
 

@@ -41,7 +41,7 @@ const struct command command_table[] = {
     {"settings", "", 0, 0, 0, METHOD_SETTINGS, NULL, .summary = "show the settings that are in effect",
      .description = "Lists the settings of the running conductor, and whether changing each one requires a restart. "
                     "Secrets are hidden.",
-     .examples = "conductorctl settings --node seq-2", .manual = "configuration.md"},
+     .examples = "conductorctl settings --node seq-2", .manual = "reference/configuration.md"},
     {"reload", "", 0, 0, 0, METHOD_RELOAD, ctl_reload, .summary = "reload the configuration without a restart",
      .description = "Rereads the configuration file, the JWT secret and the certificates. It applies the reloadable "
                     "settings and lists the changed settings that require a restart. An invalid file changes nothing.",
@@ -53,7 +53,7 @@ const struct command command_table[] = {
     {"payload", "", 0, 0, COMMAND_ONE_FORMAT, METHOD_LATEST_PAYLOAD, NULL,
      .summary = "print the payload of the consensus head as JSON",
      .description = "Prints the execution payload envelope of the newest committed block that this node knows.",
-     .examples = "conductorctl payload", .manual = "rpc.md#conductor_latestunsafepayload"},
+     .examples = "conductorctl payload", .manual = "reference/rpc.md#conductor_latestunsafepayload"},
     {"flashblocks", "[WS-URL...]", 0, CTL_WORDS_MAX, 0, METHOD_COUNT, ctl_flashblocks,
      .summary = "show the flashblocks relay, or follow its stream",
      .description =
@@ -78,7 +78,8 @@ const struct command command_table[] = {
                     "time, and the median below half the election timeout. "
                     "Exits with 4 for an error and 5 for a warning.",
      .risks = "The benchmark slows down a running node that uses the same disk.",
-     .examples = "sudo conductorctl bench-disk /var/lib/op-conductor --block-time 1000", .manual = "install.md"},
+     .examples = "sudo conductorctl bench-disk /var/lib/op-conductor --block-time 1000",
+     .manual = "planning.md#sizing"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .summary = "wait until this node is ready to take over",
      .description =
          "Waits until this node knows a leader and is ready to take over sequencing, or is a witness. Use it between "
@@ -166,7 +167,7 @@ const struct command command_table[] = {
                     "the command there. You can repeat the command to complete an interrupted run.",
      .risks = "This node and the nodes with an RPC address are resumed, so sequencing can start.",
      .examples = "conductorctl bootstrap a=host-a:50050 b=host-b:50050@host-b:8547 c=host-c:50050@host-c:8547",
-     .manual = "install.md"},
+     .manual = "reference/deployment.md#cluster-bootstrap"},
     {"shadow take-over", "", 0, 0, COMMAND_CONFIRMS, METHOD_TAKE_OVER, ctl_switch_control,
      .summary = "take over the chain from the Go op-conductor",
      .description = "Makes this shadowing cluster commit the chain's blocks from the next one on, and pauses the Go "
@@ -248,7 +249,7 @@ const struct command command_table[] = {
                     "control), `rpcd` (the RPC server) or `relay` (flashblocks).",
      .risks = "Restarting `consensus` on the leader stalls the chain until the next election. Restarting `rpcd` or "
               "`relay` disconnects its clients.",
-     .examples = "conductorctl restart healthd", .manual = "architecture.md"},
+     .examples = "conductorctl restart healthd", .manual = "internals/architecture.md"},
     {"override", "true|false", 1, 1, COMMAND_CONFIRMS, METHOD_OVERRIDE_LEADER, NULL,
      .summary = "make this node claim leadership regardless of Raft",
      .description =
@@ -370,14 +371,14 @@ const struct command command_table[] = {
      .risks = "The call bypasses the safety checks and confirmation prompts of conductorctl.",
      .examples = "conductorctl call conductor_leader\n"
                  "conductorctl call conductor_events '[null, 10]'",
-     .manual = "rpc.md"},
+     .manual = "reference/rpc.md"},
     {"help", "[COMMAND]", 0, CTL_WORDS_MAX, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, NULL,
      .summary = "show the help of a command",
      .description = "Shows the help of a command or of a command group, as `--help` after the command does. Without an "
                     "argument, it lists all commands.",
      .examples = "conductorctl help halt\n"
                  "conductorctl help node stop",
-     .manual = "conductorctl.md"},
+     .manual = "reference/conductorctl.md"},
 };
 
 const size_t command_count = sizeof command_table / sizeof command_table[0];

@@ -186,7 +186,8 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
      * cluster's feature level only once a leader has told it which log entries are committed, so s->level may be too
      * low until then. */
     else if (m->level == 0 && s->level < s->highest_level && s->has_leader)
-        doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL, "start that node. formats.md lists what each level adds",
+        doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL,
+                   "start that node. docs/reference/releases.md lists what each level adds",
                    "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,
                    m->id, s->level, s->highest_level);
 }

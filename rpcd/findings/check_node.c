@@ -102,7 +102,7 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
         doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY,
                    s->health == HEALTH_EL_GONE
                        ? "start or restart the execution client"
-                       : "wait a minute while the conductor repairs this: see 'Lost blocks' in docs/clients.md",
+                       : "wait a minute while the conductor repairs this: see docs/reference/client-details.md",
                    "this node is not healthy (%s): %s", s->health_name, s->health_text);
     else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
         check_health_with_old_head(r, s);

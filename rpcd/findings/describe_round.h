@@ -1,4 +1,4 @@
-/* Describes the current round of failover (docs/failover.md) for the findings about a stall. */
+/* Describes the current round of failover (docs/reference/failover.md) for the findings about a stall. */
 #ifndef OC_RPCD_FINDINGS_DESCRIBE_ROUND_H
 #define OC_RPCD_FINDINGS_DESCRIBE_ROUND_H
 

@@ -1,5 +1,5 @@
-/* The part of a status report that describes the sender's attempt in the current round of failover (docs/failover.md).
- * Releases up to 0.3.0 do not send it, so it is all zero for them. */
+/* The part of a status report that describes the sender's attempt in the current round of failover
+ * (docs/reference/failover.md). Releases up to 0.3.0 do not send it, so it is all zero for them. */
 #ifndef OC_SHARED_PROTO_ATTEMPT_REPORT_H
 #define OC_SHARED_PROTO_ATTEMPT_REPORT_H
 

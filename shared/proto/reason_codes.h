@@ -5,7 +5,7 @@
 
 #include "shared/proto/messages_common.h"
 
-/* Each row is X(suffix of the enum constant, public name). docs/rpc.md explains each name. */
+/* Each row is X(suffix of the enum constant, public name). docs/reference/rpc.md explains each name. */
 #define REASON_LIST(X)                                                                                                 \
     X(NONE, "")                                                                                                        \
     X(OTHER, "other")                                                                                                  \

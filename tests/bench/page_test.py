@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGES = ("README.md", "docs/performance.md")
+PAGES = ("README.md", "docs/reference/performance.md", "docs/internals/benchmarks.md")
 MACHINE = {"cpu": "Abacus", "cores": 2, "memory_gib": 4, "kernel": "6.1", "load_before": 0, "commit": "abc1234"}
 KILL = "node kill to sequencer started p95"
 COMMIT = "ours: commit json 100 KB p50"
@@ -23,8 +23,8 @@ def prose(text):
 class PageTest(unittest.TestCase):
     def setUp(self):
         self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="op-conductor-test-")))
-        (self.dir / "docs").mkdir()
         for name in PAGES:
+            (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, self.dir / name)
 
     def write(self, *runs, others=()):
@@ -41,12 +41,14 @@ class PageTest(unittest.TestCase):
         return [(self.dir / name).read_text(encoding="utf-8") for name in PAGES]
 
     def test_both_pages_get_the_median(self):
-        readme, page = self.write([41, 47.4, 99])
+        readme, page, method = self.write([41, 47.4, 99])
         self.assertIn("| 47 ms; Go:", readme)
         self.assertIn("| 47 ms | 150 ms |", page)
         self.assertIn("abc1234 on Abacus", page)
         self.assertIn("| rpcd | not measured |", page)
-        self.assertEqual([prose(readme), prose(page)], [prose((ROOT / name).read_text("utf-8")) for name in PAGES])
+        self.assertIn("| 10 KB | not measured |", method)
+        self.assertEqual([prose(readme), prose(page), prose(method)],
+                         [prose((ROOT / name).read_text("utf-8")) for name in PAGES])
 
     def test_a_later_run_counts_and_a_miss_is_bold(self):
         self.assertIn("| **151 ms** | 150 ms |", self.write([47], [151])[1])

@@ -1,5 +1,5 @@
-/* The longest progress deadline that docs/failover.md permits, computed from the blocks and transfers that really
- * happened. It uses neither the product's state nor its constants. */
+/* The longest progress deadline that docs/internals/rounds.md permits, computed from the blocks and transfers that
+ * really happened. It uses neither the product's state nor its constants. */
 #include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>

@@ -18,8 +18,8 @@ static bool is_asked_for(const struct host *h)
             w->now_ms > w->last_acked_ms + REACT_MS);
 }
 
-/* A known limit (docs/clients.md): a new healthd finds the sequencer inactive, so it sends no stop that could show the
- * client to be wedged. The operator sees the rejected commits in the client's log. */
+/* A known limit (docs/reference/client-details.md): a new healthd finds the sequencer inactive, so it sends no stop
+ * that could show the client to be wedged. The operator sees the rejected commits in the client's log. */
 static bool is_wedged_unnoticed(const struct host *h)
 {
     return h->opnode.up && h->opnode.is_stop_forgotten && opnode_holds_refused(&h->opnode);

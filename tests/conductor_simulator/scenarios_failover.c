@@ -1,5 +1,5 @@
 /* Gray failures and shared slowdowns in a settled cluster. Each scenario bounds the stall and the number of leadership
- * transfers as docs/failover.md promises. */
+ * transfers as docs/reference/failover.md promises. */
 #include "tests/conductor_simulator/opnode_internal.h"
 #include "tests/conductor_simulator/scenarios.h"
 

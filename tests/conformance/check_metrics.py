@@ -1,5 +1,5 @@
 """Section 7: every metric's name, type, labels and buckets, and its value after things have happened; the table in
-docs/metrics.md; and the format itself, strictly and by promtool where there is one."""
+docs/reference/metrics.md; and the format itself, strictly and by promtool where there is one."""
 import http.client
 import os
 import pathlib
@@ -13,7 +13,7 @@ import loglines
 from fixtures import ROOT, cl, directory
 from report import load
 
-DOC = ROOT / "docs/metrics.md"
+DOC = ROOT / "docs/reference/metrics.md"
 DOC_ROW = re.compile(r"\| `(\w+)` \| (\w+) \| ([\w, ]*) \| (upstream|Base|Go client|ours) \| (.+) \|")
 # As installed, or as tests/monitoring/get-promtool brings it.
 PROMTOOL = shutil.which("promtool", path=f"{os.environ['PATH']}:{ROOT / 'build/tools'}")
@@ -210,7 +210,7 @@ def check_all(bin_dir, report):
             nodes = [exposition.parse(text) for text in texts]
             for row in load("metrics"):
                 report.run("metrics", row["row"], check_row, row, nodes)
-            report.run("metrics", "docs/metrics.md is the list of all", check_doc, nodes)
+            report.run("metrics", "docs/reference/metrics.md is the list of all", check_doc, nodes)
             report.run("metrics", "every path answers", check_paths, ports[c.nodes[0]])
             report.run("metrics", "process_* of the group", check_group, c.nodes[0], nodes[0])
             report.run("metrics", "durations", check_durations, nodes)

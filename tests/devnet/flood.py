@@ -10,7 +10,7 @@ import selectors
 import socket
 import time
 
-MEMORY_LIMIT_MB = 512  # of rpcd, as docs/architecture.md states it
+MEMORY_LIMIT_MB = 512  # of rpcd, as docs/reference/limits.md states it
 
 
 def post(body, token=None):

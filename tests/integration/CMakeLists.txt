@@ -11,6 +11,8 @@ set(release ${CMAKE_SOURCE_DIR}/build/release/bin)
 oc_add_integration_test(bad_input bad_input ${checked})
 oc_add_integration_test(devnet devnet ${release})
 set_tests_properties(integration.devnet PROPERTIES SKIP_RETURN_CODE 77)
+oc_add_integration_test(tutorial tutorial ${release})
+set_tests_properties(integration.tutorial PROPERTIES LABELS "check;live") # It checks the manual.
 oc_add_integration_test(formation formation ${checked})
 oc_add_integration_test(events events ${checked})
 oc_add_integration_test(watchdog watchdog ${checked})

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What rpc.discover and docs/rpc.md say is what a running cluster does: operate_discover.py BIN_DIR
+"""What rpc.discover and docs/reference/rpc.md say is what a running cluster does: operate_discover.py BIN_DIR
 
 Every method is called. Each result must have exactly the described fields, and each error must be a described one.
 """

@@ -284,8 +284,8 @@ def prerequisites(r):
         require_refused(r, "Set rollout.apiCaConfigMap")
         r.chart_options = options
         require(snapshot() == before, "a refused upgrade changed the release")
-    with r.step("the namespace's admin grants the right to the status, after the commands of docs/containers.md"):
-        page = (ROOT / "docs/containers.md").read_text(encoding="utf-8")
+    with r.step("the namespace's admin grants the right to the status, after the commands of the manual"):
+        page = (ROOT / "docs/reference/chart.md").read_text(encoding="utf-8")
         for line in re.findall(r"^    kubectl (create role.*)", page, re.M):
             r.kubectl(*line.replace("USER", "operator").split())
         r.helm("upgrade", AS_ADMIN, "--set=rollout.patchStatus=true", "--wait")

@@ -1,4 +1,4 @@
-"""Plays for the quirks of base-consensus that docs/clients.md lists."""
+"""Plays for the quirks of base-consensus that docs/reference/client-details.md lists."""
 import functools
 import time
 

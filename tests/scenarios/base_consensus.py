@@ -1,4 +1,4 @@
-"""The quirks of base-consensus that docs/clients.md lists."""
+"""The quirks of base-consensus that docs/reference/client-details.md lists."""
 import json
 import time
 import urllib.request

@@ -244,8 +244,8 @@ def client_by_hand(node):
 
 @variants(kona={"like": "kona"}, base={"like": "base"})
 def sequencing_without_a_majority(s):
-    """The procedure of docs/clients.md: two machines are down, and an operator runs the third client without its
-    conductor. Afterwards the cluster adopts those blocks."""
+    """The procedure of docs/reference/client-details.md: two machines are down, and an operator runs the third client
+    without its conductor. Afterwards the cluster adopts those blocks."""
     lead = s.c.wait_sequencer()
     others = s.others(lead)
     wait_acknowledged(s, 3)

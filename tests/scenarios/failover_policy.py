@@ -1,4 +1,5 @@
-"""A failover must never make things worse, and nothing may keep a faulty leader in place (docs/failover.md)."""
+"""A failover must never make things worse, and nothing may keep a faulty leader in place
+(docs/reference/failover.md)."""
 import contextlib
 import time
 

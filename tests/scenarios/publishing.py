@@ -1,4 +1,4 @@
-"""Blocks that are committed, but are not published or include no transactions (docs/failover.md)."""
+"""Blocks that are committed, but are not published or include no transactions (docs/reference/failover.md)."""
 import json
 import subprocess
 import time

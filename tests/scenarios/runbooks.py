@@ -244,7 +244,7 @@ def flip_a_bit(node):
 @scenario()
 def damaged_files_where_the_cluster_was_formed(s):
     """Files of the first node are damaged, and --raft.bootstrap is still set there. It is repaired as
-    docs/reliability.md says, and forms no cluster of its own."""
+    docs/reference/guarantees.md says, and forms no cluster of its own."""
     first = s.c.nodes[0]
     lead = lead_elsewhere(s, first)
     first.kill_tree()

@@ -99,10 +99,10 @@ def template(*options):
 
 
 def check_reloadable_flags():
-    page = (PACKAGING.parent / "docs/configuration.md").read_text(encoding="utf-8")
+    page = (PACKAGING.parent / "docs/reference/configuration.md").read_text(encoding="utf-8")
     documented = set(re.findall(r"^\| `--([\w.-]+)(?:`| (?!FILE)).* Reloads\.", page, re.M))
     listed = set(re.findall(r"^- (\S+)$", (CHART / "templates/_files.tpl").read_text(encoding="utf-8"), re.M))
-    return [f"templates/_files.tpl and docs/configuration.md disagree on whether {flag} reloads" for flag in documented ^ listed]
+    return [f"templates/_files.tpl and docs/reference/configuration.md disagree on whether {flag} reloads" for flag in documented ^ listed]
 
 
 def check_examples():

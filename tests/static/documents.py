@@ -5,12 +5,14 @@
 * every file of the project, every command of conductorctl and every scenario that is named exists;
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
 * every log line that an alert names is written by the program;
-* every page that the code names exists, and the README leads to every page;
+* every page and heading that the code or an earlier release names exists;
+* the README and the two indexes lead to every page, and the README and the guides stay short;
 * docs/troubleshooting.md explains every reason for not being ready, and for waiting;
 * no page has a date: the manual describes the present.
 """
 import fnmatch
 import pathlib
+import posixpath
 import re
 import subprocess
 import sys
@@ -20,7 +22,12 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total", "syncmode.offset-el-safe",
             "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
             "signer.tls.ca", "signer.tls.cert", "signer.tls.key"}
-SIGNPOST = "operations.md"  # released programs and alerts name it
+SIGNPOST = "# Moved\n"  # A page that begins like this exists only because releases name it.
+INDEXES = ("README.md", "docs/reference/README.md", "docs/internals/README.md")
+# Every other page directly in docs/ is a guide. These two are reference, and stay there because alerts link to them.
+NO_GUIDES = ("docs/runbooks.md", "docs/troubleshooting.md")
+README_MAX_WORDS = 700
+GUIDES_MAX_WORDS = 20_000
 NO_TROUBLE = {"ready", "witness", "nothing"}
 CODE = re.compile(r"^ *```.*?^ *```|`[^`]+`", re.M | re.S)
 FLAG_OR_NAME = re.compile(r"(?<=--)[a-z-]+(?:\.[\w-]+)+|\b[a-z][a-z0-9]*(?:_[a-z0-9]+)+\b")
@@ -94,24 +101,55 @@ def check_log_lines(alerts, sources):
             yield f"no log line begins with {message!r}"
 
 
-def check_named_pages(sources, pages):
-    """Messages and comments say "docs/PAGE.md", or "'HEADING' in PAGE.md"."""
-    code = re.sub(r'"\s*"', "", sources)
-    for name in sorted(set(re.findall(r"\bdocs/([a-z-]+\.md)", code)) - set(pages)):
+def check_target(target, pages):
+    name, _, anchor = target.partition("#")
+    if f"docs/{name}" not in pages:
         yield f"there is no docs/{name}"
-    for heading, name in re.findall(r"'([A-Z][^'\n]+)' in (?:docs/)?([a-z-]+\.md)", code):
-        if heading.lower() not in pages.get(name, "").lower():
+    elif anchor and anchor not in anchors_of(pages[f"docs/{name}"]):
+        yield f"docs/{name} has no anchor {anchor}"
+
+
+def check_named_pages(sources, pages):
+    """Messages and comments say "docs/PAGE.md" or "'HEADING' in PAGE.md", and conductorctl's help has `.manual`."""
+    code = re.sub(r'"\s*"', "", sources)
+    for target in sorted(set(re.findall(r'(?:\bdocs/|\.manual = ")([a-z][a-z0-9/-]*\.md(?:#[\w-]+)?)', code))):
+        yield from check_target(target, pages)
+    for heading, name in re.findall(r"'([A-Z][^'\n]+)' in (?:docs/)?([a-z/-]+\.md)", code):
+        if heading.lower() not in pages.get(f"docs/{name}", "").lower():
             yield f"docs/{name} says nothing of {heading!r}"
 
 
+def check_released_links(pages):
+    lines = pathlib.Path(__file__).with_name("released_links.txt").read_text(encoding="utf-8").splitlines()
+    for name, *anchors in (line.split() for line in lines if not line.startswith("#")):
+        for target in (name, *(f"{name}#{anchor}" for anchor in anchors)):
+            yield from check_target(target, pages)
+
+
+def count_words(text):
+    """Table borders and list markers are not words."""
+    return sum(any(character.isalnum() for character in word) for word in text.split())
+
+
+def check_lengths(pages):
+    guides = [text for name, text in pages.items()
+              if posixpath.dirname(name) == "docs" and name not in NO_GUIDES and not text.startswith(SIGNPOST)]
+    for what, texts, limit in (("The README has", [pages["README.md"]], README_MAX_WORDS),
+                               ("The guides have", guides, GUIDES_MAX_WORDS)):
+        if (words := sum(map(count_words, texts))) > limit:
+            yield f"{what} {words} words, and the limit is {limit}. Move details to docs/reference."
+
+
 def check_manual(pages):
+    listed = {posixpath.normpath(posixpath.join(posixpath.dirname(index), target))
+              for index in INDEXES for target in LINK.findall(pages[index])}
     for name, text in pages.items():
-        if name not in ("README.md", "CONTRIBUTING.md", SIGNPOST) and f"](docs/{name})" not in pages["README.md"]:
-            yield f"README.md does not lead to docs/{name}"
+        if name != "README.md" and name not in listed and not text.startswith(SIGNPOST):
+            yield f"none of {', '.join(INDEXES)} leads to {name}"
         yield from (f"{name} has the date {date}" for date in re.findall(r"\b20\d\d-\d\d-\d\d\b", CODE.sub("", text)))
     for source in ("ready_reason.c", "wait_reason.c"):
         for reason in re.findall(r'\] = \{"(\w+)"', (ROOT / "shared/proto" / source).read_text(encoding="utf-8")):
-            if reason not in NO_TROUBLE and f"`{reason}`" not in pages["troubleshooting.md"]:
+            if reason not in NO_TROUBLE and f"`{reason}`" not in pages["docs/troubleshooting.md"]:
                 yield f"docs/troubleshooting.md does not explain {reason} of {source}"
 
 
@@ -125,7 +163,7 @@ def check_known_forks(page):
 
 def main():
     folder = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ROOT).resolve()
-    pages = [folder / "README.md", folder / "CONTRIBUTING.md", *sorted((folder / "docs").glob("*.md"))]
+    pages = [folder / "README.md", folder / "CONTRIBUTING.md", *sorted((folder / "docs").rglob("*.md"))]
     beside = [*folder.glob("CHANGELOG.md"), *sorted((folder / "tests").rglob("README.md"))]
     documents = {page: page.read_text(encoding="utf-8") for page in pages + beside}
     paths = tracked_paths()
@@ -137,10 +175,12 @@ def main():
     commands = re.search(r"1:command:\(([^)]*)\)", completion).group(1).split()
     alerts = (ROOT / "packaging/prometheus/op-conductor-alerts.yml").read_text(encoding="utf-8")
     errors = [f"the alerts: {error}" for error in check_log_lines(alerts, others)]
-    by_name = {page.name: documents[page] for page in pages}
+    by_name = {page.relative_to(folder).as_posix(): documents[page] for page in pages}
     errors += (f"the code: {error}" for error in check_named_pages(others, by_name))
+    errors += (f"a release: {error}" for error in check_released_links(by_name))
     errors += check_manual(by_name)
-    errors += check_known_forks(by_name["upgrading.md"])
+    errors += check_lengths(by_name)
+    errors += check_known_forks(by_name["docs/upgrading.md"])
     for page, text in documents.items():
         found = list(check_links(page, text, documents))
         for code in CODE.findall(text):

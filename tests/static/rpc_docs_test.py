@@ -21,7 +21,7 @@ CHANGES = [
     (DESCRIPTIONS, '["Status", ""]', '["State", ""]', "there is no type State"),
     (DESCRIPTIONS, '"Returns the current leader."', '""', "conductor_leaderWithID lacks about"),
     (DESCRIPTIONS, '"Returns the current leader."', '"Names it."', "openrpc.json is out of date"),
-    ("docs/rpc.md", "## Routes", "## Paths", "docs/rpc.md is out of date"),
+    ("docs/reference/rpc.md", "## Routes", "## Paths", "docs/reference/rpc.md is out of date"),
 ]
 
 

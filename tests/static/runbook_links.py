@@ -37,15 +37,15 @@ def check_runbooks():
 
 def check_reason_codes():
     for code in find_all(r'X\(\w+, "(\w+)"\)', "shared/proto/reason_codes.h"):
-        if f"| `{code}` |" not in read("docs/rpc.md"):
-            yield f"docs/rpc.md does not explain the reason code {code}"
+        if f"| `{code}` |" not in read("docs/reference/rpc.md"):
+            yield f"docs/reference/rpc.md does not explain the reason code {code}"
 
 
 def check_release_names():
-    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
     for commit in find_all(r'commit="(\w+)"', "tests/upgrade/releases.py"):
         places = [page.name for page in pages for line in read(page).splitlines() if commit in line]
-        if places != ["upgrading.md"]:
+        if places != ["releases.md"]:
             yield f"{commit} belongs only in the table of releases, but is in {places}"
 
 

@@ -12,7 +12,7 @@ sys.path.insert(0, str(ROOT / "tests/integration"))
 support = importlib.import_module("support")
 cl = support.cl
 
-# Oldest first. shares_cluster: its members can be in one cluster with today's. level: see docs/formats.md.
+# Oldest first. shares_cluster: its members can be in one cluster with today's. level: see docs/reference/releases.md.
 Release = types.SimpleNamespace
 RELEASES = [
     Release(name="0.1.0-alpha", commit="57e24bf", level=1, shares_cluster=False),

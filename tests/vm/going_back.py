@@ -148,7 +148,7 @@ def play_new_cluster(c, deb):
     move(
         c,
         first,
-        "gives op-node its own user as docs/upgrading.md says",
+        "gives op-node its own user as docs/reference/releases.md says",
         f"systemctl stop op-conductor && mv /var/lib/{SHARED}/op-node /var/lib/{OWN}/ && "
         f"chown -R {OWN}: /var/lib/{OWN} && stage/packaging/install --yes --set node.user={OWN}",
         OWN,

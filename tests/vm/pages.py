@@ -10,8 +10,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "real_stack"))
 import manual  # noqa: E402
 
 PAGES = ("install.md", "everyday.md", "access.md", "upgrading.md")
-NOT_FOR_DEPLOY = {"install.md#install-one-host-at-a-time", "install.md#run-without-the-installer",
-                  "install.md#load-balancers-and-hooks", "upgrading.md#give-op-node-its-own-user"}
+NOT_FOR_DEPLOY = {"install.md#install-one-host-at-a-time", "install.md#run-without-the-installer"}
 PLAYED_AS_SCENARIO = {"everyday.md#keep-a-preferred-leader"}  # by tests/scenarios/incidents.py
 DOCTOR_WARNS = 5
 SSH_CONFIG = "User admin\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel error\n"

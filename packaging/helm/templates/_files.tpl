@@ -33,7 +33,7 @@ options: {configMap: {name: {{ $name }}-options}}
 {{- end }}
 {{- end }}
 
-{{/* The flags marked "Reloads" in docs/configuration.md, except for the paths of files. */}}
+{{/* The flags marked "Reloads" in docs/reference/configuration.md, except for the paths of files. */}}
 {{- define "op-conductor.reloadableFlags" }}
 - failover.max-deadline
 - failover.min-deadline

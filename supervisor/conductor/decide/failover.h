@@ -1,5 +1,5 @@
 /* Decides whether a running leader transfers leadership, to whom, and when. Raft itself replaces only a leader that
- * crashes or loses its quorum. The functions have no side effects, and docs/failover.md states the policy for
+ * crashes or loses its quorum. The functions have no side effects, and docs/reference/failover.md states the policy for
  * operators.
  *
  * Whether  The leader transfers if another voter outranks it (ranking.h). A fault that lowers every node's rank

@@ -1,4 +1,4 @@
-/* The rounds of failover. docs/failover.md states the rule for operators:
+/* The rounds of failover. docs/reference/failover.md states the rule for operators:
  *
  *   While users get no timely blocks, each eligible voter gets one attempt, the best-ranked first. If none helps, the
  *   voter that did best leads for a backoff, and then a new round begins.

@@ -6,7 +6,8 @@
 #include <string.h>
 
 /* A follower reports gossip as missing once this many blocks have reached its op-node only by replay. The leader may
- * commit one more block before that report reaches it, which is why docs/failover.md speaks of five blocks. */
+ * commit one more block before that report reaches it, which is why docs/reference/failover.md speaks of five
+ * blocks. */
 #define BLOCKS_NEEDED 4
 /* One replay proves nothing, however many blocks it has: op-node may only have been behind, or busy. */
 #define MISSES_NEEDED 2

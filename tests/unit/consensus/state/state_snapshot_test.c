@@ -12,7 +12,7 @@
 
 enum { WINDOW = 4, FIRST = 100, HEAD = 102 };
 
-/* The first part of a snapshot, as docs/formats.md defines it. */
+/* The first part of a snapshot, as docs/internals/formats.md defines it. */
 struct stored_header {
     uint32_t magic;
     uint16_t version, zero;
