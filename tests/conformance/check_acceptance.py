@@ -2,10 +2,9 @@
 calls, in the same order and with the same expectations, against our conductors and unmanaged op-node simulators.
 
 Each row has a cluster of its own, formed as op-devstack forms it. Where docs/reference/compatibility.md lists a
-difference, the
-row asserts our behaviour, and a comment says so. Optimism's sequencer_admin test runs without a conductor. Here it
-addresses the leader of a paused cluster, which must not interfere. The unsafe_payload tests concern only a replica,
-and have no row.
+difference, the row asserts our behaviour, and a comment says so. Optimism's sequencer_admin test runs without a
+conductor. Here it addresses the leader of a paused cluster, which must not interfere. The unsafe_payload tests
+concern only a replica, and have no row.
 """
 import concurrent.futures
 import contextlib
