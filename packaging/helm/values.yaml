@@ -104,7 +104,7 @@ podLabels: {}
 # Labels for all objects and pods, except for the volume claims, whose templates are immutable.
 commonLabels: {}
 
-# See "Upgrade and scale" in docs/containers.md.
+# See "Rollouts" in docs/reference/chart.md.
 rollout:
   # Refuses an upgrade or rollback unless op-conductor --check accepts its settings.
   check: true
