@@ -96,23 +96,23 @@ const struct command command_table[] = {
      .examples = "conductorctl halt --reason \"bridge exploit\"", .manual = "emergencies.md#halt-the-chain"},
     {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, .summary = "suspend automatic control of the sequencer",
      .description =
-         "A paused conductor neither starts nor stops its sequencer, so that you can work on op-node manually. It "
-         "still votes and replicates blocks. `unpause` ends the pause. So does a restart, except with `--paused`, in a "
-         "new cluster, or in a halt by pausing.",
-     .risks =
-         "A paused node does not take over sequencing, and a paused leader does not fail over when it is unhealthy, "
-         "unless it builds no block for 12 s and another voter is not paused. If all members are paused and the "
-         "sequencer stops, the chain is halted until `resume`, even across restarts.",
+         "A paused conductor leaves op-node alone, so that you can work on it manually. It starts no sequencer, and "
+         "stops a running one only during a halt or once another node sequences. It still votes and replicates blocks. "
+         "`unpause` ends the pause. So does a restart, except with `--paused`, in a new cluster, or in a halt by "
+         "pausing.",
+     .risks = "A paused node does not take over sequencing. A paused leader keeps leadership while its op-node answers "
+              "and builds blocks, even if it is unhealthy. If all members are paused and the sequencer stops, the "
+              "chain is halted until `resume`, even across restarts.",
      .examples = "conductorctl pause\n"
                  "conductorctl pause --all",
-     .manual = "everyday.md#node-maintenance"},
+     .manual = "reference/pauses.md"},
     {"unpause", "", 0, 0, 0, METHOD_RESUME, ctl_unpause, .summary = "end the pause of this node, but no ordered halt",
      .description = "Ends the pause of this conductor, including the initial pause of a new cluster, and a halt by "
                     "pausing. A halt that `halt` has ordered stays in force.",
      .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads.",
      .examples = "conductorctl unpause --node seq-2\n"
                  "conductorctl unpause --all",
-     .manual = "everyday.md#node-maintenance"},
+     .manual = "reference/pauses.md"},
     {"resume", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_resume,
      .summary = "end a halt of the chain and the pause of this node",
      .description = "Ends a halt of the chain, and ends the pause of this conductor, including the initial pause of a "
@@ -122,7 +122,7 @@ const struct command command_table[] = {
               "`unpause`.",
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
-     .manual = "everyday.md#node-maintenance"},
+     .manual = "reference/pauses.md"},
     {"drain", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_COUNT, ctl_drain,
      .summary = "exclude a member from leadership for maintenance",
      .description =

@@ -179,7 +179,7 @@ static void check_orphaned_blocks(struct doctor_report *r, const struct conducto
     if (!client_needs_manual_rewind(s->client.kind))
         snprintf(fix, sizeof fix,
                  "the leader rewinds its client automatically. If this persists, stop the clients, back up their "
-                 "execution clients' data, and rewind those to block %" PRIu64 ": see docs/clients.md",
+                 "execution clients' data, and rewind those to block %" PRIu64 ": see docs/reference/client-details.md",
                  s->last_good.number);
     else
         snprintf(fix, sizeof fix,

@@ -241,7 +241,7 @@ const struct flag flag_table[] = {
      "Configuration file with OP_CONDUCTOR_* variables as NAME=VALUE lines. It is read at startup and on each reload.",
      FIELD_THAT(KEY_FILE, config_path)},
     {"paused", FLAG_BOOL, GROUP_OPERATION, NEED_NO, NULL, "false",
-     "Start paused: vote and replicate blocks, but neither start nor stop the sequencer until conductorctl unpause.",
+     "Start paused: vote and replicate blocks, but leave the sequencer alone until conductorctl unpause.",
      FIELD(paused)},
     {"hook.leader-change", FLAG_STRING, GROUP_OPERATION, NEED_NO, "COMMAND", "",
      "Shell command to run when the leader changes. $CONDUCTOR_LEADER contains the new leader's name.",
