@@ -1,6 +1,7 @@
 #include "rpcd/status/event_sentence.h"
 
 #include "shared/base/err.h"
+#include "shared/proto/health_text.h"
 #include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>
@@ -19,6 +20,27 @@ static void describe_leadership(const struct event_record *r, char *ret, size_t 
         snprintf(ret, size, "%s leads in term %" PRIu64 "%s%s", r->subject, r->term, COLON(r->text));
     else
         snprintf(ret, size, "no leader is known%s%s", COLON(r->text));
+}
+
+/* The subject of a decision is a short name that programs may match, so it is put into words only here. */
+static void describe_decision(const struct event_record *r, char *ret, size_t size)
+{
+    static const struct {
+        const char *subject, *action;
+    } known[] = {
+        {"start", "start the sequencer"},        {"stop", "stop the sequencer"},
+        {"adopt", "keep the sequencer running"}, {"permit", "grant the commit permit"},
+        {"hand over", "transfer leadership"},
+    };
+    const char *action = "", *rest = r->subject;
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        const size_t len = strlen(known[i].subject);
+        if (strncmp(r->subject, known[i].subject, len) == 0) {
+            action = known[i].action;
+            rest = r->subject + len;
+        }
+    }
+    snprintf(ret, size, "decided to %s%s%s%s", action, rest, COLON(r->text));
 }
 
 static void describe_sequencer_start(const struct event_record *r, char *ret, size_t size)
@@ -175,7 +197,7 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         describe_leadership(r, ret, size);
         return;
     case RECORDED_DECISION:
-        snprintf(ret, size, "decided to %s%s%s", r->subject, COLON(r->text));
+        describe_decision(r, ret, size);
         return;
     case RECORDED_SEQ_START:
     case RECORDED_SEQ_ADOPT:
@@ -197,10 +219,12 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         snprintf(ret, size, "%s", r->code == 0 ? "another node is sequencing now" : r->text);
         return;
     case RECORDED_PERMIT:
-        snprintf(ret, size, "op-node %s replace unacknowledged blocks", r->code != 0 ? "may" : "may no longer");
+        snprintf(ret, size, "%s",
+                 r->code != 0 ? "the commit permit was granted: op-node sequences on the consensus head"
+                              : "the commit permit has ended");
         return;
     case RECORDED_HEALTH:
-        snprintf(ret, size, "%s%s%s", r->subject, COLON(r->text));
+        snprintf(ret, size, "%s%s%s", r->subject, COLON(health_text_shorten(r->text)));
         return;
     case RECORDED_READY:
         snprintf(ret, size, "%s%s", r->code == READY_OK ? "" : "not ready: ", r->text);

@@ -279,7 +279,7 @@
   }
   function eventItem(e) {
     const item = make('li', { class: levelOf(e) }, make('time', { datetime: new Date(e.time_ms).toISOString() }, clock(e.time_ms)), make('span', {}, e.what));
-    const extra = [e.duration_us && e.kind !== 'stall' ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' in a row' : ''].filter(Boolean).join(', ');
+    const extra = [e.duration_us && e.kind !== 'stall' ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' times so far' : ''].filter(Boolean).join(', ');
     if (extra) item.append(make('em', {}, extra));
     if (e.kind === 'process_down' && e.detail) item.append(make('pre', {}, e.detail));
     const blocks = e.evidence ? ['lost', 'found'].filter(key => e.evidence[key]) : [];
@@ -290,7 +290,9 @@
     const newest = events.length ? events[events.length - 1].sequence : 0;
     if (newest === eventShown) return;
     eventShown = newest;
-    byId('events').querySelector('ol').replaceChildren(...events.reverse().map(eventItem));
+    // As in conductorctl events, the commit permit is left out, because it changes at every start and stop of the sequencer.
+    const shown = events.filter(e => (e.kind === 'decision' ? e.subject : e.kind) !== 'permit');
+    byId('events').querySelector('ol').replaceChildren(...shown.reverse().map(eventItem));
   }
 
   // ---- polling ----

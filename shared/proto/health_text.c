@@ -1,6 +1,8 @@
 #include "shared/proto/health_text.h"
 
-#include <stddef.h>
+#include <string.h>
+
+#define NOT_HEALTHY "sequencer is not healthy"
 
 const char *health_reason_text(enum health_reason reason)
 {
@@ -18,5 +20,14 @@ const char *health_reason_text(enum health_reason reason)
         [HEALTH_EL_PEERS_ERROR] = "cannot read the execution client's peers",
     };
     const char *text = (unsigned)reason < HEALTH_REASON_COUNT ? texts[reason] : NULL;
-    return text != NULL ? text : "sequencer is not healthy";
+    return text != NULL ? text : NOT_HEALTHY;
+}
+
+const char *health_text_shorten(const char *text)
+{
+    static const char generic[] = NOT_HEALTHY ": ";
+    if (strncmp(text, generic, strlen(generic)) == 0)
+        return text + strlen(generic);
+    const char *hang = strstr(text, "op-node hangs: ");
+    return hang != NULL ? hang : text;
 }

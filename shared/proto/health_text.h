@@ -6,5 +6,8 @@
 
 /* Returns the text for a failed health check, or "" for HEALTH_OK. Several reasons share one text. */
 const char *health_reason_text(enum health_reason reason);
+/* Returns the part of a health report's text that people need. That text begins with health_reason_text() for the sake
+ * of alerts that match the log, and this function skips that beginning where it adds nothing. */
+const char *health_text_shorten(const char *text);
 
 #endif

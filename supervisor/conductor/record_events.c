@@ -57,11 +57,12 @@ static void record_leadership(struct conductor *c)
         return;
     event_copy_text(c->events.leader_id, sizeof c->events.leader_id, id);
 
+    /* A consensus worker that is starting can report a leader before it counts as up. */
     const char *text = "";
-    if (!f->cluster.is_up)
+    if (!f->cluster.is_up && *id == '\0')
         text = "consensus is down";
     else if (!is_ours && strcmp(id, f->opts->server_id) == 0)
-        text = "elected, not ready yet";
+        text = "elected, but not yet confirmed by a quorum";
     struct event_record r = event_record_make(RECORDED_LEADERSHIP, id, text);
     if (*text == '\0' && (is_ours || *id == '\0'))
         add_election_cause(c, &r);

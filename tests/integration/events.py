@@ -124,7 +124,8 @@ def readers_agree(c, node):
         except cl.RpcError as e:
             assert e.code == -32602, e
     lines = node.ctl("events", "--limit", "1000").splitlines()
-    assert len([line for line in lines if not line.startswith("    ")]) >= len(story), "conductorctl lost events"
+    shown = [e for e in story if "permit" not in (e["kind"], e["subject"])]
+    assert len([line for line in lines if not line.startswith("    ")]) >= len(shown), "conductorctl lost events"
     assert any("op-node (process" in line and "signal 9" in line for line in lines), lines
     assert any(line.startswith("    | ") for line in lines), "no last words"
     told = [json.loads(line) for line in node.ctl("events", "--json", "--limit", "4").splitlines()]

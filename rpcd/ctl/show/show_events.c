@@ -41,11 +41,11 @@ void ctl_format_time(uint64_t wall_ms, char *ret, size_t size)
     snprintf(ret, size, "%s.%03u", day, (unsigned)(wall_ms % 1000));
 }
 
-static void print_detail(FILE *out, const char *label, const char *lines)
+static void print_last_output(FILE *out, const char *lines)
 {
     while (*lines != '\0') {
         size_t len = strcspn(lines, "\n");
-        fprintf(out, "    %s%.*s\n", label, (int)len, lines);
+        fprintf(out, "    | %.*s\n", (int)len, lines);
         lines += len;
         if (*lines == '\n')
             lines++;
@@ -60,10 +60,20 @@ static void print_evidence(FILE *out, const cJSON *evidence, const char *key)
                 field_text(block, "hash"));
 }
 
+/* Returns whether the event is about the commit permit, which changes at every start and stop of the sequencer. An
+ * operator has nothing to do about it, so only the JSON output has these events. */
+static bool is_about_commit_permit(const cJSON *event)
+{
+    const char *kind = field_text(event, "kind");
+    return strcmp(strcmp(kind, "decision") == 0 ? field_text(event, "subject") : kind, "permit") == 0;
+}
+
 void ctl_print_member_event(FILE *out, const cJSON *event, int width)
 {
     char when[CTL_TIME_SIZE], took[32];
     const char *kind = field_text(event, "kind");
+    if (is_about_commit_permit(event))
+        return;
     ctl_format_time(field_number(event, "time_ms"), when, sizeof when);
     /* The sentence of a stall already has its length. */
     format_duration(strcmp(kind, "stall") != 0 ? field_number(event, "duration_us") : 0, took, sizeof took);
@@ -73,14 +83,12 @@ void ctl_print_member_event(FILE *out, const cJSON *event, int width)
     fprintf(out, "%-16s %s%s%s%s", kind, field_text(event, "what"), took[0] != '\0' ? "  [" : "", took,
             took[0] != '\0' ? "]" : "");
     if (field_number(event, "repeats") > REPEATS_RECORDED)
-        fprintf(out, "  (time %" PRIu64 " in a row)", field_number(event, "repeats"));
+        fprintf(out, "  (%" PRIu64 " times so far, not all are listed)", field_number(event, "repeats"));
     fprintf(out, "\n");
     print_evidence(out, field_get(event, "evidence"), "lost");
     print_evidence(out, field_get(event, "evidence"), "found");
     if (strcmp(kind, "process_down") == 0)
-        print_detail(out, "| ", field_lines(event, "detail"));
-    else if (strcmp(kind, "decision") == 0)
-        print_detail(out, "given: ", field_lines(event, "detail"));
+        print_last_output(out, field_lines(event, "detail"));
 }
 
 void ctl_print_event(FILE *out, const cJSON *event)

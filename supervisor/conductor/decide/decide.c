@@ -87,7 +87,7 @@ static struct decide_output decide_without_transfer(const struct decide_input *i
         return wait_for(WAIT_OPERATOR, DECIDE_NEVER);
     if (runs)
         return start_or_accept_running(in, DECIDE_ACCEPT_RUNNING, "the sequencer is already running");
-    return start_or_accept_running(in, DECIDE_START, "leading");
+    return start_or_accept_running(in, DECIDE_START, "this node leads");
 }
 
 /* Shortens `wait` so that the next decision is made no later than the end of `other`. */

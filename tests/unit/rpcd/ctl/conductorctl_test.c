@@ -371,12 +371,14 @@ static void lines_tell_time_what_and_how_long(void **state)
          "2023-11-14 22:13:20.009  sequencer_stop   the sequencer was stopped  [2.5 ms]\n"},
         {"{\"time_ms\":1700000000000,\"kind\":\"process_down\",\"what\":\"op-node (process 7): exit code 2\","
          "\"duration_us\":0,\"detail\":\"panic: no\\n\\nmain.go\",\"repeats\":16}",
-         "2023-11-14 22:13:20.000  process_down     op-node (process 7): exit code 2  (time 16 in a row)\n"
+         "2023-11-14 22:13:20.000  process_down     op-node (process 7): exit code 2  "
+         "(16 times so far, not all are listed)\n"
          "    | panic: no\n    | \n    | main.go\n"},
         {"{\"time_ms\":1700000000000,\"kind\":\"decision\",\"what\":\"decided to stop: not the leader\","
          "\"detail\":\"not-leader active=yes\"}",
-         "2023-11-14 22:13:20.000  decision         decided to stop: not the leader\n"
-         "    given: not-leader active=yes\n"},
+         "2023-11-14 22:13:20.000  decision         decided to stop: not the leader\n"},
+        {"{\"kind\":\"permit\",\"what\":\"op-node may replace unacknowledged blocks\"}", ""},
+        {"{\"kind\":\"decision\",\"subject\":\"permit\",\"what\":\"decided to permit\"}", ""},
         {"{}", "1970-01-01 00:00:00.000                   \n"},
     };
 

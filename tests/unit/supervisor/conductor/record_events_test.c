@@ -52,7 +52,7 @@ static void a_takeover_is_recorded_in_order(void **state)
     assert_int_equal(r->term, 1);
     r = last_event(RECORDED_DECISION);
     assert_string_equal(r->subject, "start");
-    assert_string_equal(r->text, "leading");
+    assert_string_equal(r->text, "this node leads");
     assert_string_equal(r->detail,
                         "leadership=leader order=sequence sequencer=idle ready=\"ready\" work=none permit=none "
                         "last-block-ms=0 start-failures=0");
@@ -64,6 +64,17 @@ static void a_takeover_is_recorded_in_order(void **state)
     assert_true(position(last_event(RECORDED_LEADERSHIP)) < position(last_event(RECORDED_DECISION)));
     assert_true(position(last_event(RECORDED_DECISION)) < position(last_event(RECORDED_SEQ_START)));
     assert_true(position(last_event(RECORDED_SEQ_START)) < position(last_event(RECORDED_PERMIT)));
+}
+
+static void a_starting_consensus_worker_is_not_called_down(void **state)
+{
+    (void)state;
+    fake_worker(&f, ROLE_CONSENSUS, false);
+    fake_leadership(&f, 2, false, "a");
+    assert_string_equal(last_event(RECORDED_LEADERSHIP)->text, "elected, but not yet confirmed by a quorum");
+    fake_worker(&f, ROLE_CONSENSUS, true);
+    fake_worker(&f, ROLE_CONSENSUS, false);
+    assert_string_equal(last_event(RECORDED_LEADERSHIP)->text, "consensus is down");
 }
 
 static void an_unchanged_state_is_not_recorded_again(void **state)
@@ -459,6 +470,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_takeover_is_recorded_in_order, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_starting_consensus_worker_is_not_called_down, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unchanged_state_is_not_recorded_again, setup, teardown),
         cmocka_unit_test_setup_teardown(health_changes_are_recorded_with_their_reason, setup, teardown),
         cmocka_unit_test_setup_teardown(failures_are_recorded_with_what_op_node_said, setup, teardown),
