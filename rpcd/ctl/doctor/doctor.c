@@ -23,25 +23,25 @@ static void print_json(const struct doctor_report *r)
     cJSON_Delete(list);
 }
 
-static void print_text(const struct doctor_report *r)
+void doctor_print_report(FILE *out, const struct doctor_report *r)
 {
     unsigned counts[3] = {0};
-    for (unsigned i = 0; i < r->count; i++) {
-        const struct doctor_finding *f = &r->findings[i];
+    for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++) {
+        const bool is_advice = f->advice[0] != '\0';
         counts[f->severity]++;
-        printf("%-8s %s\n", doctor_severity_name(f->severity), f->text);
+        fprintf(out, "%-8s %s\n", is_advice ? "advice" : doctor_severity_name(f->severity), f->text);
         if (f->fix[0] != '\0')
-            printf("%-8s fix: %s\n", "", f->fix);
-        if (f->advice[0] != '\0')
-            printf("%-8s advice: %s\n", "", f->advice);
+            fprintf(out, "%-8s fix: %s\n", "", f->fix);
+        if (is_advice)
+            fprintf(out, "%-8s suggestion: %s\n", "", f->advice);
         if (f->severity != DOCTOR_OK)
-            printf("%-8s runbook: %s\n", "", f->runbook);
+            fprintf(out, "%-8s runbook: %s\n", "", f->runbook);
     }
     const struct doctor_finding *next = doctor_next_step(r);
     if (next != NULL && counts[DOCTOR_ERROR] + counts[DOCTOR_WARNING] > 1)
-        printf("next step: %s\n%-8s fix: %s\n", next->text, "", next->fix);
-    printf("%u error%s, %u warning%s\n", counts[DOCTOR_ERROR], counts[DOCTOR_ERROR] == 1 ? "" : "s",
-           counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
+        fprintf(out, "next step: %s\n%-8s fix: %s\n", next->text, "", next->fix);
+    fprintf(out, "%u error%s, %u warning%s\n", counts[DOCTOR_ERROR], counts[DOCTOR_ERROR] == 1 ? "" : "s",
+            counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
 }
 
 /* Calls a method without parameters on the member `name`. The conductor at req->rpc forwards the call. */
@@ -193,7 +193,7 @@ int ctl_doctor(const struct ctl_request *req)
     if (req->is_json)
         print_json(r);
     else
-        print_text(r);
+        doctor_print_report(stdout, r);
     code = doctor_exit_code(doctor_worst(r));
 out:
     ctl_status_free(status);

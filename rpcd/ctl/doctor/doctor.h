@@ -6,6 +6,8 @@
 #include "rpcd/ctl/call.h"
 #include "rpcd/findings/findings.h"
 
+#include <stdio.h>
+
 /* Adds the findings for another conductor's status, `peer`, including whether that conductor is in the same cluster as
  * the one that returned `status`. */
 void doctor_check_peer(struct doctor_report *r, const struct conductor_status *status, const char *url,
@@ -23,6 +25,8 @@ struct doctor_settings {
  * answer. */
 void doctor_check_settings(struct doctor_report *r, const struct doctor_settings *members, unsigned count);
 
+/* Prints the findings as text. Advice has its own label here, although its severity in JSON is "ok". */
+void doctor_print_report(FILE *out, const struct doctor_report *r);
 int doctor_exit_code(enum doctor_severity worst);
 
 #endif

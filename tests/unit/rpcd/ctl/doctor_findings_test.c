@@ -338,6 +338,27 @@ static void secrets_are_compared(void **state)
     expect_part(compare(old, ANSWER("", ""), NULL), "these do not: b\n");
 }
 
+static void advice_has_its_own_label(void **state)
+{
+    char *text = NULL;
+    size_t len;
+    (void)state;
+    report.count = 0;
+    doctor_pass(&report, FINDING_NO_LEADER, "a leads");
+    doctor_advise(&report, FINDING_BLOCK_TOO_LARGE, "set a flag", "the chain could stall");
+    FILE *out = open_memstream(&text, &len);
+    doctor_print_report(out, &report);
+    fclose(out);
+    assert_string_equal(text, "ok       a leads\n"
+                              "advice   the chain could stall\n"
+                              "         suggestion: set a flag\n"
+                              "0 errors, 0 warnings\n");
+    free(text);
+    cJSON *json = doctor_finding_to_json(&report.findings[1]);
+    assert_string_equal(cJSON_GetStringValue(cJSON_GetObjectItem(json, "severity")), "ok");
+    cJSON_Delete(json);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -355,6 +376,7 @@ int main(void)
         cmocka_unit_test(each_wait_outside_has_its_step),
         cmocka_unit_test(differing_settings_are_advice),
         cmocka_unit_test(secrets_are_compared),
+        cmocka_unit_test(advice_has_its_own_label),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
