@@ -1,5 +1,6 @@
 #include "rpcd/ctl/preflight.h"
 
+#include "rpcd/report/status_words.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
@@ -23,7 +24,7 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
     else if (m->is_drained)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is drained", name);
     else
-        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not ready: %.64s", name, m->readiness_name);
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not ready: %.64s", name, words_describe_member(m));
     return false;
 }
 

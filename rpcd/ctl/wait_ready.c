@@ -1,5 +1,6 @@
 /* conductorctl wait-ready: waits until this node can take over, or leads. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/report/status_words.h"
 #include "shared/base/clock.h"
 #include "shared/base/redact.h"
 #include "shared/proto/ready_reason.h"
@@ -18,9 +19,9 @@
 /* Returns whether the node is ready or, with --leading, leads and sequences. If not, ret_why receives the reason. */
 static bool is_reached(const struct ctl_request *req, const struct conductor_status *s, char *ret_why, size_t size)
 {
-    const char *leader = s->leader_id, *reason = s->readiness_name;
+    const char *leader = s->leader_id, *reason = words_describe_node(s);
     const char *node = s->node, *no_leader = conductor_status_explain_no_leader(s);
-    if (!req->is_leading && ready_find_blocking_reason(reason, no_leader == NULL) == NULL)
+    if (!req->is_leading && ready_find_blocking_reason(s->readiness_name, no_leader == NULL) == NULL)
         return true;
     if (no_leader != NULL)
         snprintf(ret_why, size, "%s %s", node, no_leader);

@@ -1,6 +1,7 @@
 /* Checks each member by its connection and its last status report. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
+#include "rpcd/report/status_words.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
@@ -66,8 +67,9 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says why", m->id);
     else
         snprintf(fix, sizeof fix, "to end its pause, run conductorctl unpause --node %.128s", m->id);
-    doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix, "%s is not ready to take over: %s", m->id,
-               m->readiness_name);
+    doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix,
+               m->is_leader ? "%s leads, but is not ready: %s" : "%s is not ready to take over: %s", m->id,
+               words_describe_member(m));
 }
 
 /* Reports a member whose unsafe head lags the highest one. Members on another branch or chain are left out of the
@@ -85,7 +87,9 @@ static void check_lag(struct doctor_report *r, const struct conductor_status *s,
                    "%s has no unsafe head yet", m->id);
     else
         doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_LAGGING,
-                   "wait until it has caught up. If it does not, check that its op-node has peers",
+                   (m->failing & HEALTH_BIT(HEALTH_EL_GONE)) != 0
+                       ? "start or restart its execution client"
+                       : "wait until it has caught up. If it does not, check that its op-node has peers",
                    "%s is %" PRIu64 " blocks behind", m->id, highest - m->unsafe_head.number);
 }
 

@@ -1,7 +1,7 @@
 /* Checks the node that sent the status: its processes, its op-node and its local settings. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/status_names.h"
+#include "rpcd/report/status_words.h"
 #include "shared/tls/expiry.h"
 
 #include <inttypes.h>
@@ -47,7 +47,8 @@ static void check_processes(struct doctor_report *r, const struct conductor_stat
             doctor_add(r, DOCTOR_WARNING, FINDING_PROCESS_RESTARTS, "conductorctl events shows why",
                        "%s failed and was restarted %" PRIu64 " times", p->name, p->failures);
     }
-    if (r->count == before)
+    /* check_health reports a managed op-node whose process exists but does not answer. */
+    if (r->count == before && !(s->op_node != NULL && conductor_status_op_node_is_silent(s)))
         doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
 }
 
@@ -61,7 +62,7 @@ static void check_health_with_old_head(struct doctor_report *r, const struct con
         doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY,
                    "if op-node has too few peers, check its --p2p flags and the firewall. The --healthcheck flags set "
                    "the limits",
-                   "this node is not healthy (%s)", status_name_of(NAMES_OF_HEALTH, (uint64_t)__builtin_ctz(others)));
+                   "this node is not healthy: %s", words_describe_check((enum health_reason)__builtin_ctz(others)));
     else if (expected_no_blocks(s))
         doctor_pass(r, FINDING_UNHEALTHY, "op-node and its execution client respond, and no block is due");
     else
@@ -97,13 +98,13 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
         doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE,
                    "check that op-node and the execution client are running, and that --node.rpc, --execution.rpc and "
                    "--supervisor.rpc are correct",
-                   "an endpoint does not answer (%s): %s", s->health_name, s->health_text);
+                   "an endpoint does not answer: %s", words_describe_health(s));
     else if (s->health == HEALTH_EL_GONE || s->health == HEALTH_EL_LOST)
         doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY,
                    s->health == HEALTH_EL_GONE
                        ? "start or restart the execution client"
                        : "wait a minute while the conductor repairs this: see docs/reference/client-details.md",
-                   "this node is not healthy (%s): %s", s->health_name, s->health_text);
+                   "this node is not healthy: %s", words_describe_health(s));
     else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
         check_health_with_old_head(r, s);
     else
@@ -114,7 +115,7 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
                 : "if op-node has no head yet, wait for it to start or reset. If it has too few peers, check its "
                   "--p2p flags and the firewall. If its head is old, check that the leader sequences, or wait until "
                   "this node is synced. The --healthcheck flags set the limits",
-            "this node is not healthy (%s)%s%s", s->health_name, s->health_text[0] != '\0' ? ": " : "", s->health_text);
+            "this node is not healthy: %s", words_describe_health(s));
 }
 
 static void check_op_node(struct doctor_report *r, const struct conductor_status *s)

@@ -3,7 +3,7 @@
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
-#include "rpcd/report/status_names.h"
+#include "rpcd/report/status_words.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -54,20 +54,21 @@ static const struct remedy {
  * commits and the voters' eligibility. op-node itself does not report why it builds no blocks. */
 static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
-    const char *comma = "";
+    const char *separator = "";
     if (s->safe_head.is_known && s->node_head.number >= s->safe_head.number)
         phrase_add(ret, DOCTOR_TEXT_SIZE, ". The safe head is %" PRIu64 " blocks behind",
                    s->node_head.number - s->safe_head.number);
     if (s->wait == WAIT_SAFE_HEAD)
         return;
     phrase_add(ret, DOCTOR_TEXT_SIZE,
-               ". Health: %s. Failed commits: %" PRIu64 ". Ability of the voters:", s->health_name, s->commits_failed);
+               ". Health: %s. Failed commits: %" PRIu64 ". Voters:", words_describe_check(s->health),
+               s->commits_failed);
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_voter)
             continue;
-        phrase_add(ret, DOCTOR_TEXT_SIZE, "%s %s %s", comma, m->id,
-                   m->is_current ? status_name_of(NAMES_OF_ELIGIBILITY, m->eligibility) : "not reporting");
-        comma = ",";
+        phrase_add(ret, DOCTOR_TEXT_SIZE, "%s %s (%s)", separator, m->id,
+                   m->is_current ? words_describe_eligibility(m->eligibility) : "not reporting");
+        separator = ",";
     }
 }
 

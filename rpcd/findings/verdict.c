@@ -1,6 +1,7 @@
 #include "rpcd/findings/verdict.h"
 
 #include "rpcd/report/phrase.h"
+#include "rpcd/report/status_words.h"
 #include "shared/proto/ready_reason.h"
 
 #include <ctype.h>
@@ -36,7 +37,9 @@ struct member_state verdict_member_state(const struct conductor_status *s, const
         return (struct member_state){"no_quorum", "no quorum", true};
     if (looks_ready && !s->has_leader)
         return (struct member_state){"no_leader", "no leader", true};
-    return (struct member_state){ready_reason_texts(own)->name, ready_reason_texts(own)->state, false};
+    const struct ready_reason_texts *texts = ready_reason_texts(own);
+    const bool is_as_reported = m->is_current && own == m->readiness;
+    return (struct member_state){texts->name, is_as_reported ? words_describe_member(m) : texts->state, false};
 }
 
 /* Returns the finding to quote in the one-sentence summary of the cluster, or NULL. A finding about a stopped or

@@ -13,6 +13,11 @@ const char *conductor_status_explain_no_leader(const struct conductor_status *s)
     return s->has_leader ? NULL : "knows no leader";
 }
 
+bool conductor_status_op_node_is_silent(const struct conductor_status *s)
+{
+    return s->readiness == READY_NODE_DOWN || member_op_node_hangs(s->self);
+}
+
 const char *conductor_status_find_sequencer(const struct conductor_status *s)
 {
     if (s->sequencer_active == NODE_YES)

@@ -122,7 +122,7 @@ struct conductor_status {
     bool is_healthy;
     enum health_reason health; /* HEALTH_REASON_COUNT if this release does not know the failing check. */
     enum node_tristate sequencer_active, conductor_enabled, el_syncing;
-    const char *health_name, *health_text;
+    const char *health_name, *health_text; /* The text has passed through health_text_shorten. */
     struct status_block node_head, safe_head;
     uint64_t safe_lag_s, safe_interval_s, below_safe_mark_s, l1_lag_s, block_time_ms;
     struct {
@@ -202,6 +202,8 @@ void conductor_status_decode_membership(const cJSON *json, struct conductor_stat
 
 /* Explains why no leader is known, as a phrase that follows the node's name. Returns NULL if one is known. */
 const char *conductor_status_explain_no_leader(const struct conductor_status *s);
+/* Returns whether the op-node of the node that sent the status does not answer, although its process may run. */
+bool conductor_status_op_node_is_silent(const struct conductor_status *s);
 /* Returns the name of a node that is known to sequence now, or NULL. */
 const char *conductor_status_find_sequencer(const struct conductor_status *s);
 

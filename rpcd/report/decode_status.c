@@ -4,6 +4,7 @@
 #include "rpcd/fields/json_field.h"
 #include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
+#include "shared/proto/health_text.h"
 
 #include <string.h>
 
@@ -233,7 +234,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     const cJSON *client = object(s, json, "client");
     const enum client_kind kind = client_kind_parse(text(s, client, "kind"));
     s->is_healthy = flag(s, json, "healthy");
-    s->health_text = text(s, json, "health_text");
+    s->health_text = health_text_shorten(text(s, json, "health_text"));
     s->health_name = text(s, json, "health_reason");
     s->health = status_value_of(NAMES_OF_HEALTH, s->health_name, HEALTH_REASON_COUNT);
     s->sequencer_active = tristate(s, json, "sequencer_active");

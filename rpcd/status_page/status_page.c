@@ -49,8 +49,10 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     text_put(o, ",\"level\":\"%s\",\"verdict\":", verdict_level_name(v.level));
     text_add_json(o, v.text);
     text_put(o, ",\"states\":[");
-    FOR_EACH_MEMBER (m, s)
-        text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_member_state(s, m).text);
+    FOR_EACH_MEMBER (m, s) {
+        text_put(o, "%s", m > s->members ? "," : "");
+        text_add_json(o, verdict_member_state(s, m).text);
+    }
     text_put(o, "],\"state_codes\":[");
     FOR_EACH_MEMBER (m, s)
         text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_member_state(s, m).code);

@@ -44,19 +44,21 @@
     const reported = status.servers.map(m => m.record && m.record.unsafe_head ? m.record.unsafe_head.number : 0);
     return Math.max(status.unsafe_head ? status.unsafe_head.number - 2 : 0, ...reported);
   }
+  const isSilent = (reason, record) => reason === 'node_down' || Boolean(record?.fitness?.failing.includes('node_hangs'));
   function describe(member, reason, label, status, best) {
     const record = member.record, heard = member.reachable;
     const leads = status.leader.id !== '' && member.id === status.leader.id;
     const head = record && record.unsafe_head ? record.unsafe_head.number : null;
     const safe = record && record.safe_head ? record.safe_head.number : null;
     const noise = Math.max(2, blockMs > 0 ? Math.ceil(1500 / blockMs) : 0);
-    const behind = head === null ? null : best - head > noise ? best - head : 0;
+    const isOutdated = !heard || reason === 'unknown' || isSilent(reason, record);
+    const behind = head === null || isOutdated ? null : best - head > noise ? best - head : 0;
     const waits = leads && member.id === self && status.waits_for !== null;
     const cutOff = reason === 'no_quorum' || reason === 'no_leader';
-    const runs = heard && !cutOff && record !== null && record.sequencing && !waits;
+    const runs = heard && !cutOff && record !== null && record.sequencing && !waits && !status.stall_ms;
     const state = member.drained && reason !== 'drained' ? label + ', drained' : label;
     const level = !heard || cutOff ? 'bad' : !member.drained && (reason === 'ready' || reason === 'witness') && (runs || !leads) ? 'good' : 'warn';
-    const role = leads ? runs ? 'leader, sequencing' : status.halt ? 'leader, halted' : waits ? 'leader, waiting' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
+    const role = leads ? runs ? 'leader, sequencing' : status.halt ? 'leader, halted' : waits ? 'leader, waiting' : status.stall_ms ? 'leader, stalled' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
     const lag = member.forked ? 'another branch' : behind === null ? '' : behind === 0 ? 'none' : count(behind) + ' behind';
     return { member, heard, leads, head, safe, behind, reason, state, cutOff, level, runs, role, lag };
   }
@@ -130,8 +132,8 @@
     for (const d of all) {
       const node = picture.nodes.get(d.member.id);
       set(node.g, { class: ['node', d.level, d.leads ? 'leader' : '', d.leads ? d.runs ? 'busy' : 'idle' : '', d.member.suffrage === 0 ? '' : 'standby', d.member.drained ? 'drained' : ''].join(' ') });
-      say(node.lag, d.member.forked ? '≠' : d.behind === null || !d.heard || d.cutOff ? '?' : d.behind === 0 ? '✓' : '−' + short(count(d.behind), 6));
-      const state = d.leads ? d.runs || d.reason === 'ready' ? d.role : 'leader, ' + d.state : d.member.suffrage === 0 ? d.state : d.state + ', standby';
+      say(node.lag, d.member.forked ? '≠' : d.behind === null || d.cutOff ? '?' : d.behind > 0 ? '−' + short(count(d.behind), 6) : d.level === 'good' ? '✓' : '!');
+      const state = d.leads ? d.reason === 'ready' ? d.role : 'leader, ' + d.state : d.member.suffrage === 0 ? d.state : d.state + ', standby';
       showLabel(node, d.member.id + (d.member.id === self ? ' •' : ''), state, d.head === null ? 'no head known' : count(d.head));
       say(node.tip, d.member.id + ', ' + d.role + ', ' + d.state + ', ' + d.member.addr);
       const drawn = from && !d.leads;
@@ -206,7 +208,7 @@
       tile(fine.length ? ms(quantile(fine, 0.5)) : '–', fine.length ? ' ms' : '', 'commit, p50'),
       tile(fine.length ? ms(quantile(fine, 0.99)) : '–', fine.length ? ' ms' : '', 'commit, p99'),
       tile(behind, ' ' + unit, 'safe head behind', status.safe_lag_s > status.safe_interval_s ? 'warn' : ''),
-      tile(status.last_handover_us ? ms(status.last_handover_us) : '–', status.last_handover_us ? ' ms' : '', 'last takeover time'));
+      tile(status.last_handover_us ? ms(status.last_handover_us) : '–', status.last_handover_us ? ' ms' : '', 'last sequencer start'));
   }
   function row(name, cells) {
     const tr = make('tr', {}, make('th', { scope: 'row' }, name));
@@ -214,24 +216,33 @@
     return tr;
   }
   const fill = (id, rows) => byId(id).querySelector('tbody').replaceChildren(...rows);
-  // Labels for the enumerated values of the status that do not explain themselves.
+  // These are the words of rpcd/report/status_words.c for the enumerated values of the status.
   const ELIGIBILITY = { full: 'eligible', shaky: 'sequencing but not ready', doubted: 'in hold-down', maybe: 'not ready yet', tried: 'failed to commit as leader', none: 'not eligible' };
   const PROCESS_STATES = { backoff: 'waiting to restart', reaped: 'exited' };
-  const L1_STATES = { none: 'not configured', silent: 'unreachable' };
-  function fitnessOf(record) {
-    const f = record && record.fitness;
+  const L1_STATES = { none: 'not configured', silent: 'unreachable', other_chain: 'serves another chain' };
+  const CHECKS = {
+    unknown: 'health unknown', node_unreachable: 'op-node unreachable', unsafe_lag: 'stale unsafe head', safe_lag: 'stale safe head',
+    peers: 'too few peers', supervisor_unreachable: 'op-supervisor unreachable', el_peers: 'too few execution peers',
+    el_peers_error: 'execution peers unknown', boost_unreachable: 'rollup-boost unreachable', boost_partial: 'builder unhealthy',
+    boost_unhealthy: 'rollup-boost unhealthy', el_gone: 'execution client down', el_lost: 'execution client lost blocks',
+    wedged: 'op-node stuck on a block', node_hangs: 'op-node hangs' };
+  // This does the same as health_text_shorten in shared/proto/health_text.c.
+  const shorten = text => text.replace(/^sequencer is not healthy: |^.*(?=op-node hangs: )/, '');
+  function fitnessOf(d) {
+    const f = d.heard && d.member.record?.fitness;
     if (!f) return 'unknown';
-    return [ELIGIBILITY[f.ability] || f.ability, f.failures ? 'failed over ' + f.failures + '×' : '', f.is_behind ? 'behind' : '', ...f.failing].filter(Boolean).join(', ');
+    const failing = f.failing.map(check => CHECKS[check] || check).filter(words => words !== d.state);
+    return [ELIGIBILITY[f.ability] || f.ability, f.failures ? 'gave up leadership ' + f.failures + '×' : '', f.is_behind ? 'behind' : '', ...failing].filter(Boolean).join(', ');
   }
   function showTables(all, status) {
     fill('members', all.map(d => row(d.member.id + (d.member.id === self ? ' (this node)' : ''), [d.role, [d.state, 's-' + d.level],
       d.head === null ? 'unknown' : count(d.head), [d.lag, d.member.forked ? 's-bad' : d.behind ? 's-warn' : 's-soft'],
-      d.safe === null ? 'unknown' : count(d.safe), fitnessOf(d.member.record),
+      d.safe === null ? 'unknown' : count(d.safe), fitnessOf(d),
       d.member.contact_age_ms === null ? 'never' : (d.member.contact_age_ms / 1000).toFixed(1) + ' s ago', [d.member.addr, 's-soft']])));
     const known = v => v === null ? 'unknown' : v ? 'yes' : 'no';
     const facts = [['conductor active', known(status.active)], ['healthy', known(status.healthy)]];
     if (status.waits_for !== null) facts.unshift(['waits for', [status.waits_for_text, 's-warn']]);
-    if (status.health_text) facts.push(['last health check', status.health_text]);
+    if (status.health_text) facts.push(['last health check', shorten(status.health_text)]);
     facts.push(['sequencer active', known(status.sequencer_active)], ['op-node\'s unsafe head', status.node_head ? count(status.node_head.number) : 'unknown'],
       ['op-node\'s L1 head', status.l1_head ? count(status.l1_head.number) + ', ' + age(status.l1_lag_s) + ' old' : 'unknown'],
       ['commits on this node', count(status.commits) + (status.commits_failed ? ', ' + count(status.commits_failed) + ' failed' : '')],
@@ -241,11 +252,15 @@
     facts.push(['retained payloads', [count(kept.blocks) + ', ' + (kept.bytes / 1e6).toFixed(1) + ' MB' + (kept.capped ? ', at the limit' : ''), kept.capped ? 's-warn' : '']]);
     if (status.chain) facts.push(['chain', status.chain.l2_id + ' on L1 ' + status.chain.l1_id]);
     const own = all.find(d => d.member.id === self), l1 = own && own.member.record && own.member.record.l1_endpoint;
-    if (l1) facts.push(['L1 endpoint', l1.head ? 'at block ' + count(l1.head.number) : [L1_STATES[l1.state] || l1.state.replace('_', ' '), l1.state === 'none' ? '' : 's-warn']]);
+    if (l1) facts.push(['L1 endpoint', l1.head ? 'at block ' + count(l1.head.number) : [L1_STATES[l1.state] || l1.state, l1.state === 'none' ? '' : 's-warn']]);
     const relay = status.flashblocks;
     if (relay) facts.push(['flashblocks', [relay.text, relay.state === 'forwarding' ? 's-good' : relay.state === 'standby' ? '' : 's-bad']]);
     fill('facts', facts.map(f => row(f[0], [f[1]])));
-    fill('processes', status.children.map(c => row(c.name, [[PROCESS_STATES[c.state] || c.state, c.state === 'running' ? 's-good' : 's-warn'], c.pid ? String(c.pid) : '', String(c.restarts)])));
+    const stateOf = c => {
+      if (c.state !== 'running') return [PROCESS_STATES[c.state] || c.state, 's-warn'];
+      return c.name === 'op-node' && isSilent(status.ready_reason, own?.member.record) ? ['not responding', 's-bad'] : ['running', 's-good'];
+    };
+    fill('processes', status.children.map(c => row(c.name, [stateOf(c), c.pid ? String(c.pid) : '', String(c.restarts)])));
   }
 
   const sentence = text => /^(op-|conductor|--)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
@@ -327,7 +342,7 @@
     setTimeout(poll, PERIOD_MS);
     byId('live').hidden = false;
     byId('live').className = answer === null ? '' : 'on';
-    say(byId('live'), answer === null ? 'unreachable' : 'live');
+    say(byId('live'), answer === null ? 'not refreshing' : 'auto-refresh');
     document.querySelector('main').classList.toggle('stale', answer === null);
     if (answer === null) return showSilence();
     last = answer;

@@ -111,7 +111,7 @@ def hold_level(bin_dir, holder_bin, **env):
         assert envelope["executionPayload"]["blockAccessList"] == "0x" + "c0" * 30_000
         c.list_bytes = 70_000
         wait_logged(first, "upgrade and start every member, and remove --raft.max-level")
-        cl.wait_for(lambda: "unsafe_lag" in first.ctl("doctor", code=None), 40, "an old head", 1)
+        cl.wait_for(lambda: "not healthy: the unsafe head is" in first.ctl("doctor", code=None), 40, "an old head", 1)
         cl.wait_for(lambda: (finding(first) or {}).get("severity") == "error", 20, "doctor's error", 0.5)
         assert "feature level 4" in str(finding(first))
         cl.wait_for(lambda: not any("firewall" in n.ctl("doctor", code=None) for n in c.nodes), 10, "the advice", 0.5)

@@ -96,7 +96,7 @@ def waiting(bin_dir):
         leader = cl.wait_for(lambda: (n := c.leader()) and n.status()["waits_for"] == "safe_head" and n, 40, "the limit")
         told = json.loads(get(leader, "/status.json", None)[2])
         assert told["level"] == "bad" and told["verdict"].startswith(f"{leader.name} leads, and waits for the safe head"), told
-        assert "waits for safe_head" in leader.ctl("status")
+        assert "waits for      the safe head" in leader.ctl("status")
         assert "The safe head is 15 blocks behind" in leader.ctl("doctor", code=4)
         for node in c.nodes:
             node.node_call("sim_set", {"safe_after_blocks": 2})
@@ -217,7 +217,25 @@ def waiting_leader(page):
         return { json: () => told }; }; })()""")
     page.wait("document.querySelector('#facts tr')?.textContent === 'waits forthe safe head'", 5, "the reason")
     assert page.run("document.querySelector('#picture .leader.warn .state').textContent") == "leader, waiting"
-    assert "in hold-down, failed over 2×, peers" in page.run("document.querySelector('#members tbody tr').textContent")
+    assert "in hold-down, gave up leadership 2×, too few peers" in page.run("document.querySelector('#members tbody tr').textContent")
+
+
+def hung_op_nodes(page):
+    """Until the page is loaded again, it sees a stall in which every op-node hangs. Nothing may then look good."""
+    page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
+        const told = await (await real(...all)).json(), status = told.status;
+        Object.assign(told, { level: 'bad', state_codes: status.servers.map(() => 'node_down') });
+        Object.assign(status, { stall_ms: 26000, health_text: 'cannot connect: op-node hangs: it has answered no call' });
+        for (const m of status.servers) m.record.fitness.failing = ['node_hangs'];
+        return { json: () => told }; }; })()""")
+    page.wait(f"{text_of('#processes .s-bad')} === 'not responding'", 5, "the hung op-node")
+    assert "✓" not in page.run(text_of("#picture"))
+    assert "last health check\top-node hangs" in page.run(text_of("#facts"))
+    assert "permit" not in page.run(text_of("#events"))
+    colour = "getComputedStyle(document.querySelector({!r}), {!r}).{}"
+    green = page.run(colour.format("#processes .s-good", "", "color"))
+    assert green not in (page.run(colour.format("#live", "", "color")),
+                         page.run(colour.format("#live", "::before", "backgroundColor")))
 
 
 def fits_a_phone(page):
@@ -248,6 +266,7 @@ def in_browser(bin_dir):
         trouble_with_l1(page)
         fits_a_phone(page)
         waiting_leader(page)
+        hung_op_nodes(page)
         lose_a_node(c, page, watched)
         hostile_name(c, page, watched)
         c.wait_blocks(2, 20)

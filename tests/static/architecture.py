@@ -109,7 +109,7 @@ MAY_INCLUDE = {
         "core": "access rpc status status_page",
         "ctl": "access fields report rpc",
         "metrics": "access report rpc status",
-        "ctl/cluster": "ctl fields findings",
+        "ctl/cluster": "ctl fields findings report",
         "ctl/doctor": "ctl fields findings report",
         "ctl/pki": "ctl",
         "ctl/repair": "ctl fields report",

@@ -1,5 +1,7 @@
 #include "rpcd/ctl/cluster/rolling_plan.h"
 
+#include "rpcd/report/status_words.h"
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -35,10 +37,10 @@ static enum rolling_result check_health(const struct conductor_status *own, char
     if (own->readiness == READY_OK || own->readiness == READY_HELD_DOWN)
         return ROLLING_GOOD;
     if (!is_disabled_by_operator(own))
-        return explain(ROLLING_NOT_YET, why, "not ready: %s%s%s", own->readiness_name, colon, text);
+        return explain(ROLLING_NOT_YET, why, "not ready: %s%s%s", words_describe_node(own), colon, text);
     /* A stale unsafe head is tolerated here, because every head is stale while the chain is halted or stalled. */
     if (own->health != HEALTH_OK && own->health != HEALTH_UNSAFE_LAG)
-        return explain(ROLLING_NOT_YET, why, "not healthy: %s%s%s", own->health_name, colon, text);
+        return explain(ROLLING_NOT_YET, why, "not healthy: %s", words_describe_health(own));
     if (own->el_syncing == NODE_YES)
         return explain(ROLLING_NOT_YET, why, "its execution client is syncing");
     if (own->health == HEALTH_UNSAFE_LAG && own->node_head.number + ROLLING_LAG_MAX_BLOCKS < own->consensus_head.number)

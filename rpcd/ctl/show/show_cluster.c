@@ -1,7 +1,9 @@
 /* Prints the cluster's members as a table, based on the status of one node. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/verdict.h"
 #include "rpcd/report/phrase.h"
+#include "rpcd/report/status_words.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
@@ -11,22 +13,26 @@
 #define STATE_COLUMNS_MIN 26
 #define STATE_SIZE 96
 
+static const char *describe_sequencer(const struct conductor_status *s, const struct member_status *leader)
+{
+    if (!leader->is_sequencing)
+        return "not sequencing";
+    return s->stall_ms > 0 ? "sequencer stalled" : "sequencing";
+}
+
 static void describe_member(const struct conductor_status *s, const struct member_status *m, char ret[STATE_SIZE])
 {
     const struct member_state verdict = verdict_member_state(s, m);
-    const char *readiness = verdict.is_overruled ? verdict.text : m->readiness_name;
+    const char *readiness = verdict.is_overruled ? verdict.text : words_describe_member(m);
     if (m->is_catching_up && m->readiness == READY_OK && !verdict.is_overruled)
         readiness = "catching up with the Raft log";
-    /* The status includes the wait reason only for the node that was queried. */
-    const bool waits = m->is_self && s->wait != WAIT_NONE;
     if (!m->is_current)
         member_describe_absence(m, ret);
     else if (m->is_leader && s->shadow.mode != SHADOW_OFF)
         snprintf(ret, STATE_SIZE, "leads the shadowing cluster, %s%s", readiness,
                  m->is_sequencing ? ", sequencing" : "");
     else if (m->is_leader)
-        snprintf(ret, STATE_SIZE, "leads, %s, %s%s%s", readiness, m->is_sequencing ? "sequencing" : "not sequencing",
-                 waits ? ", waits for " : "", waits ? s->wait_name : "");
+        snprintf(ret, STATE_SIZE, "leads, %s, %s", readiness, describe_sequencer(s, m));
     else
         snprintf(ret, STATE_SIZE, "%s%s", readiness, m->is_sequencing ? ", sequencing" : "");
     if (m->is_drained && (!m->is_current || m->readiness != READY_DRAINED))
@@ -95,10 +101,10 @@ static void print_member(FILE *out, const struct conductor_status *s, const stru
 {
     char state[STATE_SIZE], head[24] = "-", lag[24] = "-", contact[24] = "-";
     describe_member(s, m, state);
-    if (m->unsafe_head.is_known) {
+    if (m->unsafe_head.is_known)
         snprintf(head, sizeof head, "%" PRIu64, m->unsafe_head.number);
+    if (m->unsafe_head.is_known && m->is_current && !expected_outdated_heads(m))
         snprintf(lag, sizeof lag, "%" PRIu64, highest - m->unsafe_head.number);
-    }
     if (m->contact_age_ms != STATUS_NEVER && !m->is_self)
         snprintf(contact, sizeof contact, "%" PRIu64 " ms", m->contact_age_ms);
     print_names(out, s, m->is_self ? '*' : ' ', m->id, m->addr);

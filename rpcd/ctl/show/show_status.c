@@ -2,7 +2,7 @@
  * queried. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/findings/verdict.h"
-#include "rpcd/report/status_names.h"
+#include "rpcd/report/status_words.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -44,7 +44,7 @@ static void print_endpoints(FILE *out, const struct conductor_status *s)
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_current || m->l1.state == L1_ENDPOINT_COUNT)
             continue;
-        fprintf(out, LABEL "%s: %s", label, m->id, status_name_of(NAMES_OF_ENDPOINT, m->l1.state));
+        fprintf(out, LABEL "%s: %s", label, m->id, words_describe_endpoint(m->l1.state));
         if (m->l1.head.is_known)
             fprintf(out, ", at block %" PRIu64, m->l1.head.number);
         fprintf(out, "\n");
@@ -54,34 +54,34 @@ static void print_endpoints(FILE *out, const struct conductor_status *s)
 
 static void print_eligibility(FILE *out, const struct conductor_status *s)
 {
-    const char *label = "ability";
+    const char *label = "eligibility";
     FOR_EACH_MEMBER (m, s) {
         if (!m->is_current || m->eligibility == ELIGIBILITY_UNREPORTED)
             continue;
-        fprintf(out, LABEL "%s: %s", label, m->id, status_name_of(NAMES_OF_ELIGIBILITY, m->eligibility));
+        fprintf(out, LABEL "%s: %s", label, m->id, words_describe_eligibility(m->eligibility));
         if (m->failures > 0)
-            fprintf(out, ", failures in a row: %" PRIu64, m->failures);
+            fprintf(out, ", gave up leadership %" PRIu64 " time%s", m->failures, m->failures == 1 ? "" : "s");
         if (m->is_behind)
             fprintf(out, ", behind");
         for (unsigned check = 0; check < HEALTH_REASON_COUNT; check++)
             if ((m->failing & HEALTH_BIT(check)) != 0)
-                fprintf(out, ", fails %s", status_name_of(NAMES_OF_HEALTH, check));
-        fprintf(out, ", disk %" PRIu64 " ms\n", m->disk_ms);
+                fprintf(out, ", %s", words_describe_check(check));
+        fprintf(out, ", disk write %" PRIu64 " ms\n", m->disk_ms);
         label = "";
     }
 }
 
 static void print_chain(FILE *out, const struct conductor_status *s)
 {
-    print_head(out, "unsafe head", &s->consensus_head);
+    print_head(out, "consensus head", &s->consensus_head);
     print_head(out, "op-node's head", &s->node_head);
     print_head(out, "its safe head", &s->safe_head);
     if (s->unproven.is_known)
-        fprintf(out, LABEL "an op-node rewound to block %" PRIu64 SEE_DOCTOR "\n", "unproven reorg",
+        fprintf(out, LABEL "unconfirmed, an op-node rewound to block %" PRIu64 SEE_DOCTOR "\n", "L1 reorg",
                 s->unproven.number);
     else if (s->recovery.state != RECOVERY_NONE)
         fprintf(out, LABEL "%s, op-nodes at block %" PRIu64 SEE_DOCTOR "\n", "recovery",
-                status_name_of(NAMES_OF_RECOVERY, s->recovery.state), s->recovery.head.number);
+                words_describe_recovery(s->recovery.state), s->recovery.head.number);
     if (s->safe_mark > 0)
         fprintf(out, LABEL "%" PRIu64 ", finalized %" PRIu64 "\n", "safe by quorum", s->safe_mark, s->finalized_mark);
     if (s->chain.is_known)
@@ -102,18 +102,28 @@ static void print_conductor(FILE *out, const struct conductor_status *s)
     fprintf(out, LABEL "%s, term %" PRIu64 "%s\n", "role", s->role_name, s->term,
             s->is_overridden ? ", leadership overridden" : "");
     if (s->level > 0)
-        fprintf(out, LABEL "%" PRIu64 " (this release supports %" PRIu64 ")\n", "level", s->level, s->highest_level);
+        fprintf(out, LABEL "%" PRIu64 " (this release supports %" PRIu64 ")\n", "feature level", s->level,
+                s->highest_level);
     if (s->lost_index > 0)
         fprintf(out, LABEL "has lost its tail, up to entry %" PRIu64 SEE_DOCTOR "\n", "raft log", s->lost_index);
     fprintf(out, LABEL "%s%s%s%s\n", "conducting", yes_no(s->is_active), s->is_paused ? ", paused" : "",
             s->is_stopped ? ", stopped" : "", s->halt.kind != HALT_NONE ? ", halted" : "");
     fprintf(out, LABEL "%s%s%s%s\n", "healthy", yes_no(s->is_healthy), has_text ? " (" : "", s->health_text,
             has_text ? ")" : "");
-    fprintf(out, LABEL "%s\n", "readiness", is_overruled ? own.text : s->readiness_name);
+    fprintf(out, LABEL "%s\n", "readiness", is_overruled ? own.text : words_describe_node(s));
     fprintf(out, LABEL "%s\n", "sequencing",
             s->sequencer_active == NODE_DONT_KNOW ? "unknown" : yes_no(s->sequencer_active == NODE_YES));
     if (s->wait != WAIT_NONE)
         fprintf(out, LABEL "%s\n", "waits for", s->wait_text);
+}
+
+static const char *describe_process(const struct conductor_status *s, const struct status_process *p)
+{
+    if (p == s->op_node && p->state == LIFE_RUNNING && conductor_status_op_node_is_silent(s))
+        return "not responding";
+    if (p->state == LIFE_BACKOFF)
+        return "waiting to restart";
+    return p->state == LIFE_REAPED ? "exited" : p->state_name;
 }
 
 void ctl_print_status(FILE *out, const struct conductor_status *s)
@@ -133,6 +143,6 @@ void ctl_print_status(FILE *out, const struct conductor_status *s)
         fprintf(out, LABEL "%s\n", "flashblocks", s->flashblocks.text);
     fprintf(out, "processes\n");
     for (const struct status_process *p = s->processes; p < s->processes + s->process_count; p++)
-        fprintf(out, "  %-12s %-12s pid %-8" PRIu64 " restarts %" PRIu64 "\n", p->name, p->state_name, p->pid,
+        fprintf(out, "  %-12s %-18s pid %-8" PRIu64 " restarts %" PRIu64 "\n", p->name, describe_process(s, p), p->pid,
                 p->restarts);
 }

@@ -414,7 +414,7 @@ static void members_are_classified_before_the_start(void **state)
         {OWN("", "ready"), ROLLING_PENDING, NULL},
         {OWN("", "drained"), ROLLING_PENDING, NULL},
         {OWN("'health_reason':'unsafe_lag',", "paused"), ROLLING_PENDING, NULL},
-        {OWN("'health_reason':'peers',", "paused"), ROLLING_SKIPPED, "not healthy: peers"},
+        {OWN("'health_reason':'peers',", "paused"), ROLLING_SKIPPED, "not healthy: too few peers"},
         {OWN("", "lagging"), ROLLING_SKIPPED, "not ready: lagging"},
         {OWN(OP_NODE("down", "1") ",", "paused"), ROLLING_SKIPPED, "does not run"},
         {OWN("'children':[],", "ready"), ROLLING_UNMANAGED, "not managed"},

@@ -129,14 +129,14 @@ static void a_halt_is_named_and_nobody_is_blamed(void **state)
     assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
     expect("{" OLD PAUSE SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}", "halt", "unpause --all");
     expect("{" OLD SERVERS(READY("a"), READY("b"), FAILING("c", "'safe_lag'")) "}", "health flashblocks leader ready",
-           "unsafe_lag");
+           "stale unsafe head");
 }
 
 static void a_halt_hides_no_other_fault(void **state)
 {
     (void)state;
     expect("{" OLD HALT SERVERS(FAILING("a", "'unsafe_lag','peers'"), READY("b"), READY("c")) "}", "halt health",
-           "not healthy (peers)");
+           "not healthy: too few peers");
     expect("{" OLD HALT SERVERS(READY("a"), FAILING("b", "'peers'"), PAUSED("c")) "}", "halt successor ready ready",
            "an?exploit");
     expect("{" OLD HALT SERVERS(READY("a"), READY("b"), SILENT("c")) "}", "halt quorum contact", "unreachable for 9 s");
@@ -148,7 +148,7 @@ static void a_halt_hides_no_other_fault(void **state)
     expect("{" WELL PAUSE SERVERS(PAUSED("a"), SEQUENCING("b", "paused"), PAUSED("c")) "}", "halt",
            "b sequences without them");
     expect("{" OLD PAUSE SERVERS(PAUSED("a"), SEQUENCING("b", "paused"), PAUSED("c")) "}", "halt health flashblocks",
-           "unsafe_lag");
+           "stale unsafe head");
 }
 
 static void drained_members_are_named(void **state)
@@ -209,10 +209,11 @@ static void catching_up_is_no_error_unless_it_makes_no_progress(void **state)
     expect(CATCHES_UP("'is_behind':true,", ""), "health", "the chain is behind the clock");
     assert_int_equal(doctor_worst(&report), DOCTOR_WARNING);
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++)
-        expect(faults[i], "health successor ready ready", "not healthy (unsafe_lag)");
-    expect(CATCHES_UP("'failing':['unsafe_lag','peers'],", ""), "health", "not healthy (peers)");
+        expect(faults[i], "health successor ready ready", "not healthy: stale unsafe head");
+    expect(CATCHES_UP("'failing':['unsafe_lag','peers'],", ""), "health", "not healthy: too few peers");
     /* The leader has caught up, but this node has not. */
-    expect(CATCHES_UP("'is_behind':true,", "'failing':[],"), "health successor ready", "not healthy (unsafe_lag)");
+    expect(CATCHES_UP("'is_behind':true,", "'failing':[],"), "health successor ready",
+           "not healthy: stale unsafe head");
 }
 
 #define UNCHANGED(more, leader)                                                                                        \
@@ -224,7 +225,8 @@ static void a_follower_sees_a_stall(void **state)
     expect(UNCHANGED("", "'failing':['unsafe_lag','safe_lag'],"), "leader ready", "check op-batcher");
     expect(UNCHANGED("", "'ability':'tried','failing':[],"), "leader ready", "no block was committed for 20 s");
     assert_non_null(doctor_find_outage(&report));
-    expect(UNCHANGED("'head_unchanged_ms':900,", "'is_behind':true,"), "ready", "b is not ready"); /* only slow */
+    expect(UNCHANGED("'head_unchanged_ms':900,", "'is_behind':true,"), "ready",
+           "b leads, but is not ready"); /* only slow */
     expect(UNCHANGED(HALT, "'ability':'tried',"), "halt", "halted");
     expect(UNCHANGED("", ""), "", ""); /* the moment after a resume */
 }

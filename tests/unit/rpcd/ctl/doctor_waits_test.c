@@ -162,8 +162,8 @@ static void test_every_reason_is_shown(void **state)
         snprintf(part, sizeof part, "op_conductor_waits_for{reason=\"%s\"} 1\n", words->name);
         expect_part(metrics, part);
         expect_part(metrics, "op_conductor_waits_for{reason=\"nothing\"} 0\n");
-        snprintf(part, sizeof part, "leads, ready, not sequencing, waits for %s ", words->name);
-        expect_part(printed, part);
+        expect_part(printed, "leads, ready, not sequencing ");
+        assert_null(strchr(printed, '_'));
         snprintf(part, sizeof part, "\nwaits for      %s\n", words->phrase);
         expect_part(printed, part);
     }
@@ -183,9 +183,8 @@ static void test_a_stall_is_explained(void **state)
     b->report.rank_inputs.eligibility = ELIGIBILITY_UNREPORTED;
     c->report_age_ms = LIMIT_UNREACHABLE_MS + 1;
     expect_part(expect("waits")->fix, "--sequencer.max-safe-lag, give the conductor that flag too");
-    expect_part(expect("waits")->text,
-                "40 blocks behind. Health: unsafe_lag. Failed commits: 7. Ability of the voters: "
-                "a tried, b unknown, c not reporting");
+    expect_part(expect("waits")->text, "40 blocks behind. Health: stale unsafe head. Failed commits: 7. Voters: "
+                                       "a (failed to commit as leader), b (unknown), c (not reporting)");
     page.server_count = CLUSTER_SERVERS_MAX;
     for (unsigned i = 1; i < CLUSTER_SERVERS_MAX; i++)
         memset(page.servers[i].id, 'x', sizeof page.servers[i].id - 1);
@@ -258,9 +257,9 @@ static void test_the_ranking(void **state)
                       "\"is_behind\":true,\"l1_timestamp\":5},\"disk_ms\":300");
     expect_part(json, "\"fitness\":null,\"disk_ms\":null");
     expect_part(printed,
-                "ability        a: full, disk 0 ms\n"
-                "               b: doubted, failures in a row: 2, behind, fails peers, fails el_lost, disk 300 "
-                "ms\nunsafe head");
+                "eligibility    a: eligible, disk write 0 ms\n"
+                "               b: in hold-down, gave up leadership 2 times, behind, too few peers, execution client "
+                "lost blocks, disk write 300 ms\nconsensus head");
     for (c->report.rank_inputs.eligibility++; c->report.rank_inputs.eligibility < ELIGIBILITY_COUNT;
          c->report.rank_inputs.eligibility++) {
         look();
@@ -376,6 +375,59 @@ static void test_clocks_that_disagree(void **state)
     expect_part(metrics, "\nop_conductor_future_blocks_rejected_total 2\n");
 }
 
+static void test_every_state_is_put_into_words(void **state)
+{
+    (void)state;
+    for (uint32_t reason = 0; reason < READY_REASON_COUNT; reason++) {
+        own.ready_reason = b->report.reason = reason;
+        b->report.rank_inputs.failing = HEALTH_BIT(HEALTH_REASON_COUNT) - 1;
+        look();
+        assert_null(strchr(strstr(printed, "3 voters"), '_'));
+        assert_null(strstr(printed, ", unknown,"));
+        for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++)
+            assert_null(strchr(f->text, '_'));
+    }
+}
+
+static void test_a_dead_execution_client_is_named(void **state)
+{
+    (void)state;
+    a->report.unsafe_head = c->report.unsafe_head = (struct block_id){90, {1}};
+    b->report.unsafe_head = (struct block_id){70, {1}};
+    b->report.reason = READY_UNHEALTHY;
+    b->report.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG) | HEALTH_BIT(HEALTH_EL_GONE);
+    assert_string_equal(expect("ready")->text, "b is not ready to take over: execution client down");
+    assert_string_equal(expect("lag")->fix, "start or restart its execution client");
+    expect_part(verdict.text, "but not b (execution client down)");
+}
+
+static void test_the_health_text_has_no_prefix_for_alerts(void **state)
+{
+    (void)state;
+    health.last.reason = HEALTH_PEERS;
+    snprintf(health.last.text, sizeof health.last.text, "sequencer is not healthy: 0 peers are connected");
+    assert_string_equal(expect("health")->text, "this node is not healthy: 0 peers are connected");
+    expect_part(printed, " (0 peers are connected)\n");
+    expect_part(json, "\"health_text\":\"sequencer is not healthy: 0 peers are connected\"");
+}
+
+static void test_a_hung_op_node_is_not_running(void **state)
+{
+    struct conductor_status *status = ctl_status_from_json(
+        cJSON_Parse("{\"ready_reason\":\"node_down\",\"children\":[{\"name\":\"op-node\",\"state\":\"running\"}]}"));
+    size_t len;
+    (void)state;
+    FILE *out = open_memstream(&printed, &len);
+    ctl_print_status(out, status);
+    fclose(out);
+    expect_part(printed, "op-node      not responding");
+    report.count = 0;
+    doctor_check_node(&report, status);
+    for (const struct doctor_finding *f = report.findings; f < report.findings + report.count; f++)
+        assert_null(strstr(f->text, "are running"));
+    ctl_status_free(status);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, make_cluster, free_texts)
 
 int main(void)
@@ -396,6 +448,10 @@ int main(void)
         CASE(test_a_follower_sees_empty_blocks),
         CASE(test_a_stall_within_the_progress_deadline),
         CASE(test_clocks_that_disagree),
+        CASE(test_every_state_is_put_into_words),
+        CASE(test_a_dead_execution_client_is_named),
+        CASE(test_the_health_text_has_no_prefix_for_alerts),
+        CASE(test_a_hung_op_node_is_not_running),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
