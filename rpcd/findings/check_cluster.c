@@ -1,9 +1,9 @@
 /* Checks the leader, the quorum and the Raft log, as one node sees them. */
 #include "rpcd/findings/describe_round.h"
+#include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
-#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -96,7 +96,7 @@ static void check_commits(struct doctor_report *r, const struct conductor_status
                    s->halt.kind != HALT_NONE ? "restart op-node there with --sequencer.stopped: it ignores the halt"
                                              : "restart op-node there with --sequencer.stopped. Wait until the other "
                                                "op-nodes have its head, then run conductorctl unpause --all",
-                   "%s sequences without the cluster: its op-node is at block %" PRIu64
+                   "%s sequences without the cluster. Its op-node is at block %" PRIu64
                    ", but the consensus head is %" PRIu64,
                    m->id, m->unsafe_head.number, s->consensus_head.number);
 }
@@ -134,7 +134,7 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
 {
     const struct member_status *leader = s->leader;
     char fix[DOCTOR_FIX_SIZE] = "conductorctl timeline shows failed starts and commits, and op-node's log shows why";
-    char round[DOCTOR_TEXT_SIZE] = "";
+    char text[DOCTOR_TEXT_SIZE] = "";
     if (!expected_block_is_overdue(s) || expected_no_blocks(s) || doctor_find_outage(r) != NULL)
         return;
     if (member_op_node_hangs(leader))
@@ -143,11 +143,9 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says what the leader waits for%s", leader->id,
                  (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 ? ". Its safe head lags, so check op-batcher"
                                                                       : "");
-    describe_round(s, round);
-    doctor_add(r, DOCTOR_ERROR, FINDING_CHAIN_STALLED, fix,
-               "the chain is stalled: %s leads, but no block was committed for %" PRIu64 " s%s%s", leader->id,
-               max_u64(s->head_unchanged_ms, s->stall_ms) / 1000,
-               member_op_node_hangs(leader) ? ", because its op-node hangs" : "", round);
+    describe_stall(s, text);
+    describe_round(s, text);
+    doctor_add(r, DOCTOR_ERROR, FINDING_CHAIN_STALLED, fix, "%s", text);
 }
 
 /* Reports this node's lost log tail. If there is a leader, the finding is a warning, because the leader replicates the

@@ -1,5 +1,6 @@
 /* Explains why a node does not act, by reporting its wait reason and its hold-down. */
 #include "rpcd/findings/describe_round.h"
+#include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
@@ -52,7 +53,7 @@ static const struct remedy {
 
 /* Appends details that may explain a stall to `ret`: the lag of the safe head, the node's health, the number of failed
  * commits and the voters' eligibility. op-node itself does not report why it builds no blocks. */
-static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
+static void add_stall_details(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
     const char *separator = "";
     if (s->safe_head.is_known && s->node_head.number >= s->safe_head.number)
@@ -75,7 +76,7 @@ static void describe_stall(const struct conductor_status *s, char ret[DOCTOR_TEX
 static void check_wait(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct remedy *remedy = &remedies[s->wait];
-    char facts[DOCTOR_TEXT_SIZE] = "";
+    char text[DOCTOR_TEXT_SIZE] = "";
     if (remedy->id == FINDING_NONE || member_op_node_hangs(s->self))
         return;
     if (s->wait == WAIT_BETTER_VOTER && expected_no_blocks(s))
@@ -86,13 +87,17 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
         return; /* The finding "client_on_orphaned_blocks" does, and waiting would not help. */
     if (expected_other_conductor(s))
         return; /* The finding "commits_elsewhere" does. */
-    if (s->wait == WAIT_BETTER_VOTER)
-        describe_round(s, facts);
+    if (s->is_leader && s->wait == WAIT_BETTER_VOTER) {
+        describe_stall(s, text);
+        describe_round(s, text);
+    } else {
+        snprintf(text, sizeof text, "%s%s waits for %s", s->is_leader ? s->node : "this node",
+                 s->is_leader ? " leads, and" : "", s->wait_text);
+    }
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
-        describe_stall(s, facts);
+        add_stall_details(s, text);
     doctor_add(r, remedy->id == FINDING_WAITING ? DOCTOR_WARNING : DOCTOR_ERROR,
-               s->is_leader ? remedy->id : FINDING_WAITING, remedy->fix, "%s%s waits for %s%s",
-               s->is_leader ? s->node : "this node", s->is_leader ? " leads, and" : "", s->wait_text, facts);
+               s->is_leader ? remedy->id : FINDING_WAITING, remedy->fix, "%s", text);
 }
 
 static void check_hold_down(struct doctor_report *r, const struct conductor_status *s)

@@ -28,7 +28,7 @@ struct doctor_finding {
     const char *code, *runbook; /* The stable code and its runbook link, both "" for FINDING_NONE. */
     const char *check;
     const char *advice; /* A suggested improvement although nothing is wrong, or "". */
-    /* The description. The cluster's summary (verdict.h) quotes just its first sentence. */
+    /* The description. The headline (verdict.h) may quote its first sentence as the cause of an outage. */
     char text[DOCTOR_TEXT_SIZE];
     char fix[DOCTOR_FIX_SIZE]; /* What the operator should do, or "" if nothing is wrong. */
 };

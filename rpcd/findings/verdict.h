@@ -1,6 +1,6 @@
-/* Summarizes the state of the cluster in one sentence, for conductorctl status and the status page. The verdict is
- * derived from doctor's findings: it is never good while doctor warns, and it is bad only if doctor reports an
- * error. */
+/* Summarizes the state of the cluster in one sentence, for conductorctl status and the status page. This headline
+ * states the impact first, and then the cause. The verdict is derived from doctor's findings: it is never good while
+ * doctor warns, and it is bad only if doctor reports an error. */
 #ifndef OC_RPCD_FINDINGS_VERDICT_H
 #define OC_RPCD_FINDINGS_VERDICT_H
 

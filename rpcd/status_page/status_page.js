@@ -120,6 +120,12 @@
     const top = { below: node.r + 19, beside: -7, above: -node.r - 10 - 2 * LINE }[node.place];
     texts.forEach((e, i) => set(e, { x: x.toFixed(1), y: top + i * LINE, 'text-anchor': node.place === 'beside' ? 'start' : 'middle' }));
   }
+  function markOf(d) {
+    if (d.member.forked) return '≠';
+    if (d.behind > 0 && !d.cutOff) return '−' + short(count(d.behind), 6);
+    if (d.level === 'good') return '✓';
+    return d.behind === null || d.cutOff ? '?' : '!';
+  }
   function showPicture(all, status) {
     const width = Math.max(240, picture.box.clientWidth), key = width + ' ' + all.map(d => d.member.id).join('\n');
     if (key !== picture.key) {
@@ -132,7 +138,7 @@
     for (const d of all) {
       const node = picture.nodes.get(d.member.id);
       set(node.g, { class: ['node', d.level, d.leads ? 'leader' : '', d.leads ? d.runs ? 'busy' : 'idle' : '', d.member.suffrage === 0 ? '' : 'standby', d.member.drained ? 'drained' : ''].join(' ') });
-      say(node.lag, d.member.forked ? '≠' : d.behind === null || d.cutOff ? '?' : d.behind > 0 ? '−' + short(count(d.behind), 6) : d.level === 'good' ? '✓' : '!');
+      say(node.lag, markOf(d));
       const state = d.leads ? d.reason === 'ready' ? d.role : 'leader, ' + d.state : d.member.suffrage === 0 ? d.state : d.state + ', standby';
       showLabel(node, d.member.id + (d.member.id === self ? ' •' : ''), state, d.head === null ? 'no head known' : count(d.head));
       say(node.tip, d.member.id + ', ' + d.role + ', ' + d.state + ', ' + d.member.addr);
@@ -208,7 +214,7 @@
       tile(fine.length ? ms(quantile(fine, 0.5)) : '–', fine.length ? ' ms' : '', 'commit, p50'),
       tile(fine.length ? ms(quantile(fine, 0.99)) : '–', fine.length ? ' ms' : '', 'commit, p99'),
       tile(behind, ' ' + unit, 'safe head behind', status.safe_lag_s > status.safe_interval_s ? 'warn' : ''),
-      tile(status.last_handover_us ? ms(status.last_handover_us) : '–', status.last_handover_us ? ' ms' : '', 'last sequencer start'));
+      tile(status.last_handover_us ? ms(status.last_handover_us) : '–', status.last_handover_us ? ' ms' : '', 'time to sequence'));
   }
   function row(name, cells) {
     const tr = make('tr', {}, make('th', { scope: 'row' }, name));

@@ -95,8 +95,9 @@ def check_lost_quorum(c, leader, followers):
     cl.wait_for(lambda: [m["id"] for m in leader.status()["servers"] if m["reachable"]] == [leader.name], 10,
                 "the followers to be unreachable")
     page, status = fetch(leader, "/status.json"), leader.ctl("status")
-    assert page["level"] == "bad" and page["verdict"].startswith("No quorum: this node reaches 1 of 3"), page
-    assert status.startswith(page["verdict"]) and " ready" not in status and status.count(" unreachable") == 2, status
+    cause = "as far as this node can tell: it reaches 1 of 3 voters"
+    assert page["level"] == "bad" and cause in page["verdict"], page
+    assert cause in status.splitlines()[0] and " ready" not in status and status.count(" unreachable") == 2, status
     assert page["next_step"]["runbook"] == "docs/runbooks.md#quorum_lost", page
     assert problems(c, leader)["quorum_lost"] == "error"
 

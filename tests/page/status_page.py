@@ -95,7 +95,7 @@ def waiting(bin_dir):
             node.node_call("sim_set", {"safe_after_blocks": 10**9})
         leader = cl.wait_for(lambda: (n := c.leader()) and n.status()["waits_for"] == "safe_head" and n, 40, "the limit")
         told = json.loads(get(leader, "/status.json", None)[2])
-        assert told["level"] == "bad" and told["verdict"].startswith(f"{leader.name} leads, and waits for the safe head"), told
+        assert told["level"] == "bad" and "has reached --sequencer.max-safe-lag" in told["verdict"], told
         assert "waits for      the safe head" in leader.ctl("status")
         assert "The safe head is 15 blocks behind" in leader.ctl("doctor", code=4)
         for node in c.nodes:

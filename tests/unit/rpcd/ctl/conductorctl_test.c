@@ -220,7 +220,7 @@ static void doctor_finds(void **state)
         {"{\"node\":\"b\",\"health_reason\":\"ok\",\"role\":\"follower\",\"sequencer_active\":true" THREE "}",
          "two-sequencers", DOCTOR_ERROR, "is not the leader"},
         {"{" WELL ",\"unsafe_head\":{\"number\":64}" THREE "}", "uncommitted", DOCTOR_ERROR,
-         "a sequences without the cluster: its op-node is at block 70, but the consensus head is 64"},
+         "a sequences without the cluster. Its op-node is at block 70, but the consensus head is 64"},
         {"{\"health_reason\":\"ok\",\"conductor_enabled\":false}", "conductor-enabled", DOCTOR_ERROR, "without its"},
         {"{\"health_reason\":\"node_unreachable\",\"health_text\":\"boom\"}", "op-node", DOCTOR_ERROR, "boom"},
         {"{\"health_reason\":\"peers\",\"health_text\":\"1 peer\"}", "health", DOCTOR_ERROR, "1 peer"},

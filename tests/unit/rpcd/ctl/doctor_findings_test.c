@@ -1,6 +1,7 @@
 /* What doctor says of halts, drains, nodes outside the cluster and settings, and which finding it puts first. */
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/doctor.h"
+#include "rpcd/findings/verdict.h"
 #include "shared/proto/reason_codes.h"
 #include "tests/unit/shared/testing.h"
 
@@ -223,7 +224,7 @@ static void a_follower_sees_a_stall(void **state)
 {
     (void)state;
     expect(UNCHANGED("", "'failing':['unsafe_lag','safe_lag'],"), "leader ready", "check op-batcher");
-    expect(UNCHANGED("", "'ability':'tried','failing':[],"), "leader ready", "no block was committed for 20 s");
+    expect(UNCHANGED("", "'ability':'tried','failing':[],"), "leader ready", "the chain is stalled for 20 s");
     assert_non_null(doctor_find_outage(&report));
     expect(UNCHANGED("'head_unchanged_ms':900,", "'is_behind':true,"), "ready",
            "b leads, but is not ready"); /* only slow */
@@ -243,7 +244,8 @@ static void a_stall_is_described_with_its_round(void **state)
     (void)state;
     expect(IN_ROUND("'node':'c',", TRIED("b", "unhealthy", "none"), TRIED("c", "ready", "none")),
            "leader successor ready ready",
-           "for 153 s; the leader's attempt is in progress; yet to try in this round: c");
+           "for 153 s: b leads, but its sequencer is not running; the leader's attempt is in progress; yet to try in "
+           "this round: c");
     for (unsigned i = 0; i < report.count; i++)
         if (report.findings[i].id == FINDING_NO_FAILOVER_TARGET)
             expect_part(report.findings[i].text, "only c is ready");
@@ -254,6 +256,54 @@ static void a_stall_is_described_with_its_round(void **state)
     expect(IN_ROUND("'node':'b','role':'leader','leader_ready':true,'waits_for':'better_voter',",
                     TRIED("b", "unhealthy", "stalled"), FAILED("c")),
            "waits successor ready ready", "every eligible voter has had its attempt, and another round follows");
+}
+
+#define FAULTY(id, reason, check)                                                                                      \
+    VOTER(id, "", "'ready_reason':'" reason "','sequencing':true,'fitness':{'failing':['" check "']}")
+#define HUNG(id) FAULTY(id, "node_down", "node_hangs")
+#define NO_EL(id) FAULTY(id, "unhealthy", "el_gone")
+#define BUILDS SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c"))
+#define STALLED "The chain is stalled for 26 s"
+
+/* Each row is checked on the leader, which waits for a failover, and on a follower. Both must say the same. */
+static void the_headline_states_the_impact_and_then_the_cause(void **state)
+{
+    static const char *const views[] = {"'node':'a','role':'follower'",
+                                        "'node':'b','role':'leader','leader_ready':true,'waits_for':'better_voter'"};
+    static const char *const rows[][2] = {
+        {SERVERS(HUNG("a"), HUNG("b"), HUNG("c")), STALLED ": no op-node responds."},
+        {SERVERS(HUNG("a"), HUNG("b"), WITNESS("c")), STALLED ": no op-node responds."},
+        {SERVERS(HUNG("a"), HUNG("b"), SILENT("c")), STALLED ": b leads, but its op-node does not respond."},
+        {SERVERS(NO_EL("a"), NO_EL("b"), NO_EL("c")), STALLED ": no execution client responds."},
+        {SERVERS(PAUSED("a"), NO_EL("b"), PAUSED("c")),
+         STALLED ": b leads, but its execution client does not respond."},
+        {SERVERS(PAUSED("a"), PAUSED("b"), READY("c")), STALLED ": b leads, but is not ready (paused)."},
+        {SERVERS(DRAINED("a"), DRAINED("b"), DRAINED("c")), STALLED ": every voter that could sequence is drained."},
+        {BUILDS, STALLED ": b leads, but its sequencer delivers no blocks."},
+        {SERVERS(READY("a"), FAULTY("b", "unhealthy", "safe_lag"), READY("c")),
+         STALLED ": b leads, but its sequencer delivers no blocks, and its safe head is stale."},
+        {"'stopped':true," BUILDS, STALLED ": b leads, but its sequencer delivers no blocks."},
+        {"'stall_ms':4000," BUILDS, "The chain is stalled for 4 s: b leads, but its sequencer delivers no blocks."},
+        {"'recovery':{'state':'lost'}," BUILDS, STALLED ": no op-node has the newest committed blocks."},
+        {"'unsafe_head':{'number':9},'recovery':{'state':'catching_up','head':{'number':5}}," BUILDS,
+         STALLED ": the op-nodes are catching up, and have reached block 5 of 9."},
+        {SERVERS(READY("a"), READY("b"), SILENT("c") "," SILENT("d")),
+         STALLED ", as far as this node can tell: it reaches 2 of 4 voters, and a quorum needs 3."},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        for (size_t view = 0; view < 2; view++) {
+            char json[2048];
+            struct verdict verdict;
+            snprintf(json, sizeof json, "{%s,%s,'leader':{'id':'b'},'stall_ms':26000}", views[view], rows[i][0]);
+            struct conductor_status *status = ctl_status_from_json(parse(json));
+            struct doctor_report *all = doctor_check_status(status);
+            verdict_summarize(status, all, &verdict);
+            free(all);
+            ctl_status_free(status);
+            assert_string_equal(verdict.text, rows[i][1]);
+        }
+    }
 }
 
 #define FORKED(discarded)                                                                                              \
@@ -373,6 +423,7 @@ int main(void)
         cmocka_unit_test(catching_up_is_no_error_unless_it_makes_no_progress),
         cmocka_unit_test(a_follower_sees_a_stall),
         cmocka_unit_test(a_stall_is_described_with_its_round),
+        cmocka_unit_test(the_headline_states_the_impact_and_then_the_cause),
         cmocka_unit_test(a_fork_is_not_blamed_on_l1),
         cmocka_unit_test(the_cause_comes_first),
         cmocka_unit_test(each_wait_outside_has_its_step),

@@ -153,17 +153,17 @@ static void test_every_reason_is_shown(void **state)
         const struct doctor_finding *f = find(own.paused ? "paused" : reason == WAIT_HALT ? "halt" : "waits");
         if ((f == NULL) != passes || (f != NULL && f->fix[0] == '\0'))
             fail_msg("%s: a reason has a finding with a fix unless it passes by itself", words->name);
-        if (f != NULL && strcmp(f->check, "waits") == 0)
+        if (f != NULL && strcmp(f->check, "waits") == 0 && reason != WAIT_BETTER_VOTER)
             expect_part(f->text, words->phrase);
         assert_int_equal(verdict.level, f != NULL && f->severity == DOCTOR_ERROR ? VERDICT_BAD : VERDICT_WARN);
-        expect_part(verdict.text, words->phrase);
+        expect_part(verdict.text, reason == WAIT_HALT ? "The chain is halted: " : "No block is being committed: ");
         snprintf(part, sizeof part, "\"waits_for\":\"%s\",\"waits_for_text\":\"%s\"", words->name, words->phrase);
         expect_part(json, part);
         snprintf(part, sizeof part, "op_conductor_waits_for{reason=\"%s\"} 1\n", words->name);
         expect_part(metrics, part);
         expect_part(metrics, "op_conductor_waits_for{reason=\"nothing\"} 0\n");
         expect_part(printed, "leads, ready, not sequencing ");
-        assert_null(strchr(printed, '_'));
+        assert_null(strchr(strstr(printed, "3 voters"), '_'));
         snprintf(part, sizeof part, "\nwaits for      %s\n", words->phrase);
         expect_part(printed, part);
     }
@@ -175,7 +175,7 @@ static void test_a_stall_is_explained(void **state)
     own.wait_reason = WAIT_SAFE_HEAD;
     expect_part(expect("waits")->fix, "op-batcher");
     expect_part(expect("waits")->text, "The safe head is 40 blocks behind");
-    expect_part(verdict.text, "a leads, and waits for the safe head");
+    expect_part(verdict.text, ": op-node has reached --sequencer.max-safe-lag");
     own.wait_reason = WAIT_BETTER_VOTER;
     health.last.reason = HEALTH_UNSAFE_LAG;
     failed.count = 7;
@@ -312,7 +312,8 @@ static void test_unpublished_blocks(void **state)
     follow_b();
     expect_part(expect("gossip")->text, "signer");
     assert_int_equal(verdict.level, VERDICT_BAD);
-    assert_string_equal(verdict.text, "b commits blocks, but they are not published.");
+    assert_string_equal(verdict.text,
+                        "New blocks are not published: b commits them, but no follower receives them by gossip.");
     expect_part(metrics, "\nop_conductor_blocks_not_published 1\n");
     page.term++; /* the reports are about the previous leader */
     assert_null(find("gossip"));
