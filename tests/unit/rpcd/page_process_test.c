@@ -97,7 +97,7 @@ static void test_others_are_not_disturbed(void **state)
 /* What its script asks for: who leads now, and the commits that this process answered. */
 static void test_status(void **state)
 {
-    static const char *const wanted[] = {"\"verdict\":\"seq-0 leads",
+    static const char *const wanted[] = {"\"verdict\":\"No block is being committed: seq-0 leads",
                                          "\"status\":{\"node\":", "\"events\":{\"run\":", "\"commits\":[[77,"};
     size_t len;
     (void)state;
