@@ -178,6 +178,10 @@ def slow_op_node_is_not_restarted(s):
 def doctor_names_a_hung_op_node(s):
     """An unmanaged op-node is frozen for 35 s. doctor says that it hangs, and blames neither L1 nor its lag. The
     same holds when all hang."""
+
+    def blames_a_hang(finding):
+        return ("no op-node responds" if finding["code"] == "chain_stalled" else "hangs") in finding["text"]
+
     begin_unmanaged(s)
     lead = s.c.wait_sequencer()
     node = s.others(lead)[0]
@@ -190,7 +194,7 @@ def doctor_names_a_hung_op_node(s):
     for n in s.others(node):
         n.op_node.send_signal(signal.SIGSTOP)
     for n in s.c.nodes:
-        cl.wait_for(lambda: len(found := problems(n)) == 4 and all("hangs" in f["text"] for f in found), 40,
+        cl.wait_for(lambda: len(found := problems(n)) == 4 and all(map(blames_a_hang, found)), 40,
                     f"doctor on {n.name} to blame three hangs for the stall, and nothing else", 0.5)
     for n in s.c.nodes:
         n.op_node.send_signal(signal.SIGCONT)
