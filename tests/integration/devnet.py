@@ -61,7 +61,7 @@ def live(bin_dir):
     with tempfile.TemporaryDirectory() as directory:
         t = Terminal(bin_dir, directory)
         try:
-            follow = re.search(r"a consumer gets: (.*)", t.read_until("last handover", 60))[1].split()
+            follow = re.search(r"a consumer gets: (.*)", t.read_until("time to sequence", 60))[1].split()
             seen = subprocess.run(["timeout", "2", *follow], capture_output=True, text=True, check=False)
             assert " index 0 " in seen.stdout, seen
             t.read_until("\x1b[32msequencer-1", 20)  # green: it sequences
