@@ -588,7 +588,8 @@ def try_resume(node):
 
 def wait_for(look, timeout, what, interval_s=0.02):
     """Polls until look() is truthy, and returns that."""
-    deadline = time.monotonic() + timeout
+    start = time.monotonic()
+    deadline = start + timeout
     while True:
         began = time.monotonic()
         value = look()
@@ -596,5 +597,6 @@ def wait_for(look, timeout, what, interval_s=0.02):
             return value
         if time.monotonic() > deadline:
             raise TimeoutError(f"waited {timeout} s for {what}")
-        # Repeat an expensive look, such as a run of conductorctl, less often.
-        time.sleep(max(interval_s, min(0.1, 5 * (time.monotonic() - began))))
+        # Look less often if that is expensive, such as a run of conductorctl, or if the wait is a long one anyway.
+        pause_s = max(5 * (time.monotonic() - began), (began - start) / 20)
+        time.sleep(max(interval_s, min(0.1, pause_s)))
