@@ -6,9 +6,12 @@ endif()
 #   LABELS check   tests/check runs it, after the release build. tests/run runs every test without this label.
 #   LABELS live    With `check`: it runs real processes, so tests/check keeps it apart from those that only compute.
 #   LABELS quiet   It runs before the other tests, during the sanitizer build, so it can use only the release build.
+#   LABELS no_cluster
+#                  It starts no cluster. Such tests have a few job slots of their own, and run beside the cluster tests.
+#                  They get only the processor time that the clusters leave, so one that computes needs a long TIMEOUT.
 #   COST           The approximate duration in seconds. ctest starts the longest tests first.
-#   PROCESSORS     The number of job slots that it takes. There are eight per processor, since most tests mostly wait.
-#                  Tests that also compute take two, or they would starve nodes and cause unplanned failovers.
+#   PROCESSORS     The number of job slots that a cluster test takes. There are nine per processor, since clusters mostly
+#                  wait. Those with sanitizers take two, or they would starve nodes and cause unplanned failovers.
 
 # Sets `result` to the object files of these helper sources. Each helper is compiled once, however many tests use it.
 # To define a macro for a helper, use set_source_files_properties.
@@ -39,6 +42,7 @@ function(oc_add_unit_test name)
   list(FILTER helpers EXCLUDE REGEX "_test\\.c$")
   list(FILTER T_SOURCES INCLUDE REGEX "_test\\.c$")
   set_source_files_properties(${T_SOURCES} PROPERTIES OC_REGISTERED TRUE)
+  list(APPEND helpers ${CMAKE_SOURCE_DIR}/tests/unit/own_session.c)
   oc_helper_objects(objects "${helpers}" "oc_shared;${T_LIBS};PkgConfig::CMOCKA")
   add_executable(${name} ${T_SOURCES} ${objects})
   target_link_libraries(${name} PRIVATE oc_shared ${T_LIBS} PkgConfig::CMOCKA)
@@ -48,7 +52,7 @@ function(oc_add_unit_test name)
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 180)
   endif()
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT} PROCESSORS 2)
+  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT} LABELS no_cluster)
 endfunction()
 
 # Registers each NAME_test.c below this directory that no oc_add_unit_test has listed, as unit.PREFIX_NAME.

@@ -17,7 +17,8 @@ oc_add_integration_test(formation formation ${checked})
 oc_add_integration_test(events events ${checked})
 oc_add_integration_test(watchdog watchdog ${checked})
 oc_add_integration_test(ctl ctl ${checked})
-set_tests_properties(integration.ctl PROPERTIES PROCESSORS 4) # it starts conductorctl with sanitizers a hundred times
+# It starts conductorctl with sanitizers a hundred times. It must start first, because later four slots are never free at once.
+set_tests_properties(integration.ctl PROPERTIES PROCESSORS 4 COST 999)
 oc_add_integration_test(ctl_repair ctl_repair ${checked})
 oc_add_integration_test(invitation invitation ${checked})
 foreach(name settings_check settings_forms settings_secrets)
@@ -56,5 +57,11 @@ oc_add_integration_test(provider_behind_a_proxy endpoints ${release} provider_be
 oc_add_integration_test(lost_end lost_end ${checked})
 oc_add_integration_test(big_payloads load ${release} big_payloads)
 oc_add_integration_test(fast_blocks load ${release} fast_blocks)
+set_tests_properties(integration.operate_commands integration.operate_commands_faults integration.operate_rolling
+                     integration.lost_end PROPERTIES COST 40)
+set_tests_properties(integration.watchdog integration.probes integration.hook integration.future_block
+                     integration.kona_is_spared integration.fork_access_list integration.fork_replay
+                     integration.fork_scheduled integration.operate_doctor_outside integration.transports
+                     integration.authorities integration.provider_behind_a_proxy PROPERTIES COST 8)
 # No commit may be late, so no other cluster runs meanwhile.
 set_tests_properties(integration.fast_blocks PROPERTIES LABELS quiet RUN_SERIAL TRUE COST 999)

@@ -95,7 +95,7 @@ class Tests(Job):
         super().__init__(title, *command, OC_PROGRESS_DIR=progress_dir, OC_OWN_SESSION="1")
 
     def interrupt(self):
-        """Cluster tests have left ctest's session: see OC_OWN_SESSION in tests/devnet/cluster.py."""
+        """Most tests have left ctest's session: see OC_OWN_SESSION in tests/devnet/cluster.py."""
         tests = children_of(self.process.pid)
         super().interrupt()
         for pid in tests:

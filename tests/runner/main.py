@@ -4,6 +4,8 @@ CMake registers everything with ctest. tests/check runs what has the label `chec
 every registered test belongs to exactly one command. tests/CMakeLists.txt describes the labels.
 """
 import argparse
+import compileall
+import contextlib
 import os
 import pathlib
 import re
@@ -16,14 +18,16 @@ from jobs import Build, Job, Tests, report, supervised, wait_first, write
 
 PROCESSORS = len(os.sched_getaffinity(0))
 # Cluster tests mostly wait. More than 24 at once would run out of ports (tests/devnet/cluster.py).
-TEST_SLOTS = min(8 * PROCESSORS, 24)
+CLUSTER_SLOTS = min(9 * PROCESSORS, 24)
+NO_CLUSTER_SLOTS = PROCESSORS + 1
 QUIET_SLOTS = min(2 * PROCESSORS, 4)
 CTEST = ("ctest", "--test-dir", "build/asan")
 SELECTIONS = {"run": ("-LE", "^check$"), "check": ("-L", "^check$")}
 QUIET = (*SELECTIONS["run"], "-L", "^quiet$")
 LIVE = (*SELECTIONS["check"], "-L", "^live$")
 NOT_LIVE = (*SELECTIONS["check"], "-LE", "^live$")
-NOT_QUIET = ("-LE", "^(check|quiet)$")
+NO_CLUSTER = (*SELECTIONS["run"], "-L", "^no_cluster$")
+CLUSTERS = ("-LE", "^(check|quiet|no_cluster)$")
 # ctest would cut the output of a passed test after 1 KiB, and with it a line that reports a skip.
 OUTPUT_MAX_BYTES = 16 << 20
 # The compiler is faster if malloc grows the heap in large steps and uses huge pages.
@@ -40,6 +44,9 @@ def prepare_environment():
     if not python.is_symlink():
         python.symlink_to("/usr/bin/python3")
     os.environ["PATH"] = f"{python.parent}:{os.environ['PATH']}"
+    # The tests write no bytecode, so each of them would compile the modules that it imports again.
+    for folder in ("tests/devnet", "tests/scenarios"):
+        compileall.compile_dir(folder, quiet=2)
 
 
 def require(job):
@@ -75,20 +82,32 @@ def check_skips(junit_path):
     return passed
 
 
-def run_ctest(title, selection, regex, slots, background=None):
-    """Returns whether all selected tests passed. Exits at once if the job `background` fails meanwhile."""
+@contextlib.contextmanager
+def started_ctest(title, selection, regex, slots):
+    """Yields a function that waits for the selected tests, and returns whether all passed. That function exits at once
+    if the job `background` fails meanwhile."""
     count = len(list_tests(selection, regex))
     if count == 0:
-        return True
+        yield lambda background=None: True
+        return
     with tempfile.TemporaryDirectory(prefix="op-conductor-progress-") as progress_dir:
         junit_path = pathlib.Path(progress_dir, "junit.xml")
         tests = Tests(title, count, progress_dir, *CTEST, *selection, "-R", regex, "-j", str(slots),
                       "--output-on-failure", "--no-tests=error", "--no-label-summary", "--output-junit", junit_path,
                       "--test-output-size-passed", str(OUTPUT_MAX_BYTES))
-        if background and wait_first(background, tests) is background:
-            require(background)
-        passed = tests.wait()
-        return junit_path.exists() and check_skips(junit_path) and passed
+
+        def wait(background=None):
+            if background and wait_first(background, tests) is background:
+                require(background)
+            passed = tests.wait()
+            return junit_path.exists() and check_skips(junit_path) and passed
+
+        yield wait
+
+
+def run_ctest(title, selection, regex, slots, background=None):
+    with started_ctest(title, selection, regex, slots) as wait:
+        return wait(background)
 
 
 def run_tests(regex):
@@ -100,10 +119,14 @@ def run_tests(regex):
         background.interrupt()  # the build continues below at normal priority, or a busy machine would starve it
         background.wait()
     require(build("asan"))
-    passed = run_ctest("testing", NOT_QUIET, regex, TEST_SLOTS)
-    if not quiet_passed:
-        report("tests of the quiet stage FAILED; their output is further up")
-    return passed and quiet_passed
+    # The other tests use the processor time that the clusters leave. In one queue, they would start after the clusters.
+    with started_ctest("testing (no cluster)", NO_CLUSTER, regex, NO_CLUSTER_SLOTS) as wait:
+        clusters_passed = run_ctest("testing (clusters)", CLUSTERS, regex, CLUSTER_SLOTS)
+        results = {"quiet stage": quiet_passed, "clusters": clusters_passed, "no cluster": wait()}
+    for name, passed in results.items():
+        if not passed:
+            report(f"testing ({name}) FAILED; the output is further up")
+    return all(results.values())
 
 
 def run_checks(regex):
@@ -115,7 +138,7 @@ def run_checks(regex):
     passed = run_ctest("checking", NOT_LIVE, regex, PROCESSORS)
     if list_tests(LIVE, regex):
         require(build("asan"))
-    live_passed = run_ctest("checking (live stage)", LIVE, regex, TEST_SLOTS)
+    live_passed = run_ctest("checking (live stage)", LIVE, regex, CLUSTER_SLOTS)
     if not passed:
         report("checks of the first stage FAILED; their output is further up")
     return passed and live_passed

@@ -16,17 +16,18 @@ PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(miniature NONE)
 enable_testing()
 add_custom_target(program ALL test ! -e ${CMAKE_BINARY_DIR}/broken)
-foreach(name plain labelled quiet lint quiet_lint)
+foreach(name plain labelled quiet unit lint quiet_lint)
   add_test(NAME ${name} COMMAND sh -c "echo ${name} >> ran && test ! -e ${name}.sh || sh ${name}.sh"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
 endforeach()
 set_tests_properties(plain lint PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(labelled PROPERTIES LABELS unchecked)
 set_tests_properties(quiet PROPERTIES LABELS quiet)
+set_tests_properties(unit PROPERTIES LABELS no_cluster)
 set_tests_properties(lint PROPERTIES LABELS check)
-set_tests_properties(quiet_lint PROPERTIES LABELS "quiet;check")
+set_tests_properties(quiet_lint PROPERTIES LABELS "quiet;no_cluster;check")
 """
-TESTS, CHECKS = ["labelled", "plain", "quiet"], ["lint", "quiet_lint"]
+TESTS, CHECKS = ["labelled", "plain", "quiet", "unit"], ["lint", "quiet_lint"]
 
 
 class RunnerTest(unittest.TestCase):
@@ -60,7 +61,7 @@ class RunnerTest(unittest.TestCase):
         self.assertIn("nothing in tests/check matches", self.expect(1, [], "tests/check", "typo"))
 
     def test_ci_runs_everything_and_reports_any_failure(self):
-        for name in ("quiet", "plain", "lint"):
+        for name in ("quiet", "plain", "unit", "lint"):
             script = self.write(f"{name}.sh", "echo the reason; exit 1")
             self.assertIn("the reason", self.expect(1, TESTS + CHECKS, ".ci/run"))
             script.unlink()

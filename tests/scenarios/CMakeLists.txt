@@ -87,4 +87,7 @@ oc_add_scenarios(supervision unmanaged_op_node_is_reset_for_a_lost_block failed_
 
 add_test(NAME scenarios.scene COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/scene_test.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 set_tests_properties(scenarios.scene PROPERTIES TIMEOUT 120 COST 10 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
-set_tests_properties(scenarios.orders PROPERTIES COST 90)
+set_tests_properties(scenarios.orders scenarios.genesis scenarios.switches PROPERTIES COST 110)
+set_tests_properties(scenarios.behind scenarios.self_repair scenarios.standby scenarios.halts scenarios.shadow
+                     scenarios.adoption scenarios.hangs PROPERTIES COST 85)
+set_tests_properties(scenarios.cut_over scenarios.tls_renewal PROPERTIES COST 15)

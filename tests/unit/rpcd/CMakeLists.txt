@@ -30,5 +30,6 @@ oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES ctl/pki_test.c LIBS oc_ctl)
 oc_add_unit_test(relay_gate SOURCES relay/gate_test.c ${CMAKE_SOURCE_DIR}/rpcd/relay/gate.c LIBS oc_rpcd)
 set_tests_properties(unit.rpcd_large_requests PROPERTIES TIMEOUT 3600 COST 30)
+set_tests_properties(unit.rpcd_process PROPERTIES COST 15)
 
 oc_add_remaining_unit_tests(rpcd oc_ctl oc_rpcd)

@@ -34,5 +34,6 @@ oc_add_unit_test(supervisor_process SOURCES process_test.c rig.c LIBS oc_supervi
 set_property(SOURCE rig.c PROPERTY COMPILE_DEFINITIONS
              FAKE_WORKER="$<TARGET_FILE:supervisor_fake_worker>" SUPERVISOR="$<TARGET_FILE:op-conductor>")
 add_dependencies(supervisor_process supervisor_fake_worker op-conductor)
+set_tests_properties(unit.supervisor_process PROPERTIES COST 30)
 
 oc_add_remaining_unit_tests(supervisor oc_supervisor conductor_fake_node)
