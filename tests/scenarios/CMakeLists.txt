@@ -66,6 +66,9 @@ oc_add_scenarios(interrupted_switches a_switch_is_interrupted_conductor a_switch
                  a_switch_is_interrupted_command)
 oc_add_scenarios(switches_and_clients a_switch_is_interrupted_go a_switch_is_interrupted_op_node
                  an_op_node_is_down_in_a_hand_back)
+# These check the migration from and to the Go op-conductor, so tests/check runs them with the other compatibility checks.
+set_tests_properties(scenarios.cut_over scenarios.shadow scenarios.switches scenarios.interrupted_switches
+                     scenarios.switches_and_clients PROPERTIES LABELS "check;live")
 oc_add_scenarios(adoption a_trial_without_pauses_beside_go the_files_of_go_are_recognized unpause_keeps_an_ordered_halt
                  a_transfer_does_not_wait_for_the_block the_first_head_is_committed_by_hand
                  a_sequencer_runs_before_its_conductor a_found_sequencer_cannot_commit)
