@@ -12,7 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_MS 20
+/* A shorter step would make this timer the main cost of an idle simulator, and tests run dozens of them at once. */
+#define STEP_MS 50
 #define FINALIZED_LAG_BLOCKS 20 /* behind the safe head */
 #define LOSS_NOTICED_MS 5000
 
