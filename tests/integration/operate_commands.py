@@ -12,7 +12,7 @@ import tempfile
 import threading
 import time
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 L1_KEY = "k3y-0f-the-pr0vider"
 
@@ -208,13 +208,13 @@ def with_tls(c):
         assert "TLS" not in node.ctl("leader", rpc=f"127.0.0.1:{server.server_port}", code=3)
 
 
-def run_steps(bin_dir, *steps):
+def run_steps(bin_dir, *steps, flags=()):
     os.environ["SUDO_USER"] = "alice"
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as tls:
         for words in (["init"], ["issue", "a,127.0.0.1"]):
             subprocess.run([bin_dir / "conductorctl", "pki", *words, tls], capture_output=True, timeout=30, check=True)
         flags = [f"--l1.rpc=http://user:{L1_KEY}@127.0.0.1:{cl.free_ports(1)[0]}/{L1_KEY}",
-                 f"--rpc.tls.cert={tls}/rpc/a.crt", f"--rpc.tls.key={tls}/rpc/a.key"]
+                 f"--rpc.tls.cert={tls}/rpc/a.crt", f"--rpc.tls.key={tls}/rpc/a.key", *flags]
         with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, tokens=True, flags=flags) as c:
             c.tls = tls
             for step in steps:
@@ -224,8 +224,9 @@ def run_steps(bin_dir, *steps):
 
 
 def commands(bin_dir):
+    # Each step expects the leader that it has found at its beginning, so a busy machine must not cause an election.
     run_steps(bin_dir, other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
-              with_the_other_secret, without_the_leaders_secret, with_tls)
+              with_the_other_secret, without_the_leaders_secret, with_tls, flags=[LONG_ELECTION_TIMEOUT])
 
 
 if __name__ == "__main__":

@@ -7,8 +7,10 @@ import time
 import urllib.request
 
 from scene import ROOT, cl, scenario, wall_ms
+from support import LONG_ELECTION_TIMEOUT
 
-OPTIONS = {"block_time_ms": 500}
+# On a busy machine, an unplanned election would replace the expected cause in the timeline.
+OPTIONS = {"block_time_ms": 500, "flags": [LONG_ELECTION_TIMEOUT]}
 # The measured length may differ from the gap between two acknowledgements by the time between two looks at the head.
 TOLERANCE_MS = 700
 

@@ -162,6 +162,7 @@ def wrong_certificates(s):
         files[follower].write(other, [ca, other])
         s.start(follower)
         cl.wait_for(lambda: "its certificate is refused" in s.c.leader().log_text(), 10, "the leader to refuse it")
+        follower.wait_consensus()  # the workers start in parallel, so its RPC port may not be open yet
         assert follower.call("conductor_leader") is False
         cl.wait_for(lambda: "certificate" in follower.ctl("doctor", code=4), 5, "doctor to name the refusal")
 
