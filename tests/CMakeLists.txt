@@ -88,9 +88,9 @@ if(BUILD_TESTING)
   set_tests_properties(static.runbooks static.comparison PROPERTIES LABELS check)
   add_test(NAME runner.commands COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/runner/runner_test.py)
   set_tests_properties(runner.commands PROPERTIES TIMEOUT 300 COST 30 LABELS "check;live")
-  # tests/run has a time budget, so tests/check also takes the chaos campaigns, the compatibility checks against Go and
-  # earlier releases, and the tests of the test tools.
-  foreach(dir chaos conformance upgrade op_node_simulator contract bench)
+  # tests/run has a time budget, so tests/check also takes the chaos campaigns, the compatibility checks against Go, earlier
+  # releases and other systems, and the tests of the test tools.
+  foreach(dir chaos conformance upgrade systems op_node_simulator contract bench)
     set_property(DIRECTORY ${dir} PROPERTY LABELS check live)
   endforeach()
 endif()
