@@ -70,5 +70,7 @@ const char *ctl_load_authorities(void)
         authorities_add_file("CONDUCTORCTL_CA", variable);
     else
         add_defaults();
-    return authorities_load();
+    const char *problem = authorities_load();
+    authorities_load_system();
+    return problem;
 }

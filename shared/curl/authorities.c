@@ -216,7 +216,7 @@ static void add_system(void)
     ERR_clear_error();
 }
 
-static void add_system_once(void)
+void authorities_load_system(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, add_system);
@@ -236,14 +236,14 @@ void authorities_load_for(const char *const *urls, size_t count)
         LOG_ERROR("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
     /* rpcd makes its first connection when it proxies a call as the leader. Parsing the system's CAs only then would
      * delay commits, and on a busy machine the supervisor would kill rpcd as hung. */
-    add_system_once();
+    authorities_load_system();
 }
 
 static CURLcode on_tls_context(CURL *easy, void *tls_context, void *ctx)
 {
     (void)easy;
     (void)ctx;
-    add_system_once();
+    authorities_load_system();
     if (trusted.store == NULL)
         return CURLE_OUT_OF_MEMORY;
     SSL_CTX_set1_cert_store(tls_context, trusted.store);

@@ -18,8 +18,12 @@ const char *authorities_load(void);
  * `origin` is the flag or setting that named the file, for the error message. */
 void authorities_add_file(const char *origin, const char *path);
 
+/* Loads the system's CAs, which takes seconds on an overloaded machine. Call this after authorities_load. Otherwise the
+ * first TLS connection loads them, within its timeout. */
+void authorities_load_system(void);
+
 /* If at least one of the URLs uses TLS, calls authorities_load, logs any problem, and loads the system's CAs too.
- * Otherwise the first TLS connection loads those. Entries of `urls` may be NULL. */
+ * Entries of `urls` may be NULL. */
 void authorities_load_for(const char *const *urls, size_t count);
 
 /* Makes a libcurl handle trust the loaded certificates, and those system CAs that SSL_CERT_FILE and SSL_CERT_DIR do not
