@@ -146,10 +146,9 @@ const struct command command_table[] = {
      .summary = "transfer leadership to the best-ranked voter",
      .description =
          "Performs a planned leadership transfer (switchover) after the leader has finished its current block.\n\n"
-         "Without arguments, it picks the best-ranked voter, and fails if the transfer would stall the chain. With "
-         "NAME, it "
-         "fails unless that voter is ready. With the voter's consensus address HOST:PORT as well, it transfers even to "
-         "a voter that is paused or not ready.\n\n"
+         "Without arguments, it picks the best-ranked voter, and fails if that would stall a chain that is running. "
+         "With NAME, it fails unless that voter is ready. With the voter's consensus address HOST:PORT as well, it "
+         "transfers even to a voter that is paused or not ready.\n\n"
          "--if-healthy is for a timer that returns leadership to a preferred voter. If the transfer is not advisable "
          "now, the command says why and exits with 0.",
      .risks = "If the transfer target cannot sequence, the chain stalls until leadership moves again.",

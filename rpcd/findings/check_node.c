@@ -83,8 +83,8 @@ static void report_hang(struct doctor_report *r, const struct conductor_status *
         "--node.hang-timeout, unless that is 0 or op-node has never answered";
     static const char if_unmanaged[] = "restart op-node. SIGQUIT ends it with a goroutine dump. If it runs on another "
                                        "machine, check that machine and the network first";
-    doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE, s->op_node != NULL ? if_managed : if_unmanaged, "%s",
-               s->health_text);
+    doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODE_UNREACHABLE, s->op_node != NULL ? if_managed : if_unmanaged,
+               "on %s, %s", s->node, s->health_text);
 }
 
 static void check_health(struct doctor_report *r, const struct conductor_status *s)

@@ -24,8 +24,7 @@ void describe_round(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE]
     if (s->leader->attempt == ATTEMPT_NONE)
         phrase_add(ret, DOCTOR_TEXT_SIZE, "; the leader's attempt is in progress");
     else if (untried[0] == '\0')
-        phrase_add(ret, DOCTOR_TEXT_SIZE,
-                   "; every eligible voter has had its attempt, and another round follows after a backoff");
+        phrase_add(ret, DOCTOR_TEXT_SIZE, "; no other voter is left to try, and another round follows after a backoff");
     if (untried[0] != '\0')
         phrase_add(ret, DOCTOR_TEXT_SIZE, "; yet to try in this round: %s", untried);
     if (cut_off[0] != '\0')

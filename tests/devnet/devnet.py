@@ -240,12 +240,11 @@ class Remote:
         cl.send_signal(pid, signal.SIGKILL)
         print(f"killed {role} of {node.name} (pid {pid})")
 
-    def run_conductorctl(self, bin_dir, words):
+    def find_url(self):
         node = next((n for n in self.cluster.nodes if n.try_status()), None)
         if not node:
             fail("no node answers at the moment")
-        program = str(pathlib.Path(bin_dir) / "conductorctl")
-        os.execv(program, [program, "--rpc", f"http://127.0.0.1:{node.rpc_port}", *words])
+        return f"http://127.0.0.1:{node.rpc_port}"
 
     def run(self, command, argument):
         if command == "status":
@@ -260,6 +259,8 @@ class Remote:
             for n in [self.find(argument)] if argument else self.cluster.nodes:
                 n.call(f"conductor_{command}")
                 print(f"{n.name}: {command}d")
+            if command == "resume" and (n.status()["halt"] or {}).get("kind") == "ordered":
+                print("the chain is still halted. To end the halt: packaging/devnet ctl resume")
         elif command == "transfer":
             before = self.find("leader")
             if argument:
@@ -293,6 +294,8 @@ def parse_args():
     own_end = sys.argv.index("ctl") + 1 if "ctl" in sys.argv else len(sys.argv)
     args = parser.parse_args(sys.argv[1:own_end])
     args.ctl_words = sys.argv[own_end:]
+    if args.argument == "ctl":
+        parser.error(f"ctl comes before its command: packaging/devnet ctl {args.command}")
     if args.argument and args.command in ("run", "status", "stop"):
         parser.error(f"{args.command} takes no target. This ends one node: packaging/devnet kill {args.argument}")
     if not 1 <= args.nodes <= 9:
@@ -323,10 +326,19 @@ def prepare_dir(directory):
     marker.touch()
 
 
+def run_conductorctl(args):
+    program = pathlib.Path(args.bin_dir) / "conductorctl"
+    if not program.exists():
+        fail("conductorctl is not built yet: start the devnet with packaging/devnet")
+    wants_help = not args.ctl_words or {"help", "--help", "-h"} & set(args.ctl_words)
+    connection = [] if wants_help else ["--rpc", Remote(args.dir).find_url()]
+    os.execv(program, [program, *connection, *args.ctl_words])
+
+
 def main():
     args = parse_args()
     if args.command == "ctl":
-        Remote(args.dir).run_conductorctl(args.bin_dir, args.ctl_words)
+        run_conductorctl(args)
     if args.command != "run":
         try:
             Remote(args.dir).run(args.command, args.argument)

@@ -1,7 +1,7 @@
 """Draws the devnet's table from the answers of conductor_status."""
 import time
 
-COLUMNS = ("node", "role", "ready", "sequencing", "unsafe head", "lag", "commits/s", "commit", "time to sequence")
+COLUMNS = ("node", "role", "ready", "sequencing", "consensus head", "lag", "commits/s", "commit", "time to sequence")
 WIDTHS = (13, 9, 14, 10, 22, 4, 9, 9, 18)
 BOLD, DIM, RED, GREEN, YELLOW, RESET = "\033[1m", "\033[2m", "\033[31m", "\033[32m", "\033[33m", "\033[0m"
 

@@ -47,7 +47,7 @@ class Terminal:
         return seen
 
     def command(self, *words, code=0):
-        out = subprocess.run([sys.executable, DEVNET, *words, *self.common], capture_output=True, text=True, timeout=60,
+        out = subprocess.run([sys.executable, DEVNET, *self.common, *words], capture_output=True, text=True, timeout=60,
                              check=False)
         assert out.returncode == code, f"devnet {words}: exit code {out.returncode}\n{out.stdout}{out.stderr}"
         return out.stdout + out.stderr
@@ -72,6 +72,7 @@ def live(bin_dir):
             assert "sequencer-3: paused" in t.command("pause", "sequencer-3")
             t.read_until("paused", 10)
             t.command("resume", "sequencer-3")
+            assert "devnet ctl status" in t.command("status", "ctl", code=2)
             assert "no node 'nobody'" in t.command("kill", "nobody", code=1)
             assert "runs in" in t.command("run", code=1)
             assert "devnet kill sequencer-2" in t.command("stop", "sequencer-2", code=2)  # it would stop all
@@ -83,6 +84,8 @@ def live(bin_dir):
             left = [p for p in pids if cl.is_running(p)]
             assert not left, f"left behind: {left}"
             assert "no devnet is running" in t.command("status", code=1)
+            assert "no devnet is running" in t.command("ctl", "status", code=1)
+            assert "Usage: conductorctl" in t.command("ctl", "--help")
         finally:
             if t.process.poll() is None:
                 t.process.terminate()

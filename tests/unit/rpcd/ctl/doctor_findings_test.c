@@ -255,7 +255,7 @@ static void a_stall_is_described_with_its_round(void **state)
            "leader successor ready ready", "is in progress; not tried, because they reach no quorum: c");
     expect(IN_ROUND("'node':'b','role':'leader','leader_ready':true,'waits_for':'better_voter',",
                     TRIED("b", "unhealthy", "stalled"), FAILED("c")),
-           "waits successor ready ready", "every eligible voter has had its attempt, and another round follows");
+           "waits successor ready ready", "no other voter is left to try, and another round follows");
 }
 
 #define FAULTY(id, reason, check)                                                                                      \
