@@ -49,10 +49,10 @@ class ForkProxy(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def forked_chain(bin_dir, list_bytes, prepare=lambda c: None):
+def forked_chain(bin_dir, list_bytes, prepare=lambda c: None, flags=(USUAL_DEADLINE,)):
     """A running chain whose blocks have access lists of `c.list_bytes`."""
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, contextlib.ExitStack() as stack, \
-            cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, payload_bytes=2000, flags=[USUAL_DEADLINE]) as c:
+            cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, payload_bytes=2000, flags=flags) as c:
         c.list_bytes = list_bytes
         prepare(c)
         for n in c.nodes:
@@ -103,7 +103,8 @@ def hold_level(bin_dir, holder_bin, **env):
     def prepare(c):
         c.nodes[2].preloaded = types.SimpleNamespace(bin_dir=holder_bin, env=env)
 
-    with forked_chain(bin_dir, 30_000, prepare) as c:
+    flags = [USUAL_DEADLINE] if holder_bin == bin_dir else []  # Release 0.2.0 rejects that flag.
+    with forked_chain(bin_dir, 30_000, prepare, flags) as c:
         first, holder = c.nodes[0], c.nodes[2]
         wait_logged(first, "Dropping unknown fields of payload envelopes")
         envelope = cl.wait_for(lambda: payloads.latest(holder), 10, "a block")
