@@ -284,7 +284,9 @@ class Campaign:
     def see_commit_on(self, target):
         cl.wait_for(lambda: target.status()["ready_reason"] == "ready", 90, f"{target.name} to be ready")
         since = wall_ms()
-        self.transfer(self.leader(), target)
+        # After packet loss, a transfer can time out and still take effect. Its target then leads at the next try.
+        if (lead := self.leader()) is not target:
+            self.transfer(lead, target)
         cl.wait_for(lambda: any(e["t"] >= since for e in target.journal_events("acknowledged")), 20,
                     f"{target.name} to commit a block")
 
@@ -296,13 +298,14 @@ class Campaign:
         retry_until = time.monotonic() + (RETRANSMIT_S if fault.group == "network" else 0)
         targets = [*(n for n in self.c.nodes if n is not lead), lead]
         while targets:
+            asked_before = len(self.asked)
             try:
                 self.see_commit_on(targets[0])
                 del targets[0]
             except (TimeoutError, cl.RpcError) as e:
                 if time.monotonic() >= retry_until:
                     raise Violation(f"{targets[0].name} cannot sequence after the fault: {e}") from e
-                self.asked.pop()
+                del self.asked[asked_before:]
                 proof = dataclasses.replace(PROOF, extra_ms=None, no_missed=False)
                 self.c.wait_blocks(2, 20)
         self.wait_on_time()
