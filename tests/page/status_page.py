@@ -152,6 +152,20 @@ def follow_a_transfer(c, page, watched):
     check_quiet(page, "live")
 
 
+def restart_healthd(node):
+    """Returns the old process's exit code. A worker has 500 ms to exit once it has closed its channel. A sanitized one
+    can need longer on a busy machine, and is then killed, which the page rightly shows as an alarm."""
+    start = node.call("conductor_events")["next_sequence"]
+
+    def find(kind):
+        return [e for e in node.call("conductor_events")["events"]
+                if e["sequence"] >= start and e["kind"] == kind and e["subject"] == "healthd"]
+
+    node.call("conductor_restartWorker", "healthd")
+    cl.wait_for(lambda: find("process_up"), 20, "the new healthd")
+    return find("process_down")[0]["code"]
+
+
 def lose_a_node(c, page, watched):
     lost = next(n for n in c.nodes if n not in (c.leader(), watched))
     page.load(f"http://127.0.0.1:{watched.rpc_port}/")
@@ -170,8 +184,8 @@ def lose_a_node(c, page, watched):
     # A process that ended as asked is no alarm.
     events = "[...document.querySelectorAll('#events li{}')].some(e => e.textContent.includes({!r}))"
     page.wait(events.format(".bad", "rpcd (process"), 5, "the crash")
-    watched.call("conductor_restartWorker", "healthd")
-    page.wait(events.format(":not(.bad)", "as asked"), 5, "the restart")
+    assert any(restart_healthd(watched) == 0 for _ in range(10)), "healthd never exited with 0"
+    page.wait(events.format(":not(.bad)", "exit code 0, as asked"), 5, "the restart")
 
 
 def without_javascript(page, node):
