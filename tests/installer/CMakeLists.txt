@@ -23,3 +23,6 @@ oc_add_installer_test(other_distribution)
 oc_add_installer_test(resume_advice)
 add_test(NAME installer.pages COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tests/vm/pages.py)
 set_tests_properties(installer.pages PROPERTIES TIMEOUT 60 LABELS no_cluster)
+add_test(NAME installer.deploy_replacement
+         COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/deploy_replacement.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(installer.deploy_replacement PROPERTIES TIMEOUT 180 COST 10)

@@ -1,0 +1,62 @@
+"""deploy removes a dead voter only if the leader reaches its replacement: deploy_replacement.py BIN_DIR
+
+deploy relies on the text of an error for that, so this test asks real conductors. Only ssh is replaced."""
+import json
+import pathlib
+import sys
+import tempfile
+from unittest import mock
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "packaging"), str(ROOT / "tests/integration")]
+from deploying import rules, steps  # noqa: E402
+from deploying.hosts import Host  # noqa: E402
+from support import cl  # noqa: E402
+
+
+def survey(node, address=None):
+    return Host(node.name, {"ADDRESS": address or node.consensus_addr},
+                facts={"name": node.name, "storage": "", "status": json.dumps(node.status())})
+
+
+def check(c):
+    *members, new, stranger = c.nodes
+    c.start()
+    members[0].wait_leading(30)
+    for node in c.nodes[1:]:
+        node.wait_consensus(30)
+    for node in members[1:]:
+        members[0].call("conductor_addServerAsVoter", node.name, node.consensus_addr, 0)
+    *survivors, dead = members
+    dead.kill_tree()
+
+    def list_hosts(address):
+        return [*map(survey, survivors), survey(new, address)]
+
+    def list_members():
+        return {server["id"] for server in c.wait_leader().status()["servers"]}
+
+    def conductorctl(host, *words):
+        said = next(node for node in c.nodes if node.name == host.name).ctl(*words, code=None)
+        return said if said.startswith("conductorctl:") else ""
+
+    def change(address):
+        cl.wait_for(lambda: rules.find_unlisted(list_hosts(address), is_alive=False) == [dead.name], 30,
+                    "the leader to miss the dead voter")
+        with mock.patch.object(steps, "conductorctl", conductorctl):
+            return steps.change_membership(list_hosts(address))
+
+    for address, cause in ((dead.consensus_addr, "connection refused"), (stranger.consensus_addr, stranger.name)):
+        said = change(address)
+        assert list_members() == {node.name for node in members}, f"a wrong address has changed the membership: {said}"
+        assert cause in said, said
+    said = change(new.consensus_addr)
+    assert list_members() == {node.name for node in survivors}, said
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, \
+            cl.Cluster(directory, 5, pathlib.Path(sys.argv[1])) as cluster:
+        # A busy machine must not cause an election between two steps.
+        cluster.flags.append("--raft.heartbeat-timeout=2s")
+        check(cluster)
