@@ -19,8 +19,7 @@ OF_ARCHIVE = ("install", "bin", "libexec", "files")  # not all of its directory:
 INSTALL_TIMEOUT_S = 900  # and the waits
 SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
 NEEDS_RESTART = 75  # the exit code of install --no-restart
-UNUSED_NAME = "(address-check)"
-NAME_IN_ERROR = 60  # The leader cuts longer names in its errors.
+NO_SUCH_VERSION = str(2 ** 52)
 # Many machines run no programs in /tmp.
 INSTALL = """
 place=$(mktemp -d /var/lib/op-conductor-deploy.XXXXXX) || exit
@@ -148,18 +147,6 @@ def look_at_cluster(job: Job) -> None:
 
 # ---- membership ----
 
-def check_address(observer: Host, host: Host) -> str:
-    """Returns why the leader does not reach this host at its address, or "".
-
-    The leader dials a server before it adds it. Given a wrong name, it changes nothing and reports who answered.
-    """
-    error = conductorctl(observer, "add-nonvoter", UNUSED_NAME, host.address)
-    answer = re.search(r"the server at \S+ is (.*), not ", error)
-    if answer is None:
-        return error
-    return "" if answer[1] == host.name[:NAME_IN_ERROR] else f"the conductor at that address is {answer[1]}"
-
-
 def change_membership(hosts: list[Host]) -> str:
     """Makes at most one change, chosen from the current state alone, so that a rerun completes an interrupted run.
 
@@ -176,7 +163,10 @@ def change_membership(hosts: list[Host]) -> str:
     host, version = joiners[0], str(observer.status["membership_version"])
     if dead := rules.find_predecessor(host, hosts):
         # Removing first keeps the quorum from growing while a voter is dead. But the replacement must be able to join.
-        error = check_address(observer, host) or conductorctl(observer, "--yes", "remove", dead, version)
+        # Given a future version, the leader dials the host and checks its identity, but then changes nothing.
+        error = conductorctl(observer, "add-nonvoter", host.name, host.address, NO_SUCH_VERSION)
+        if "configuration changed since" in error:
+            error = conductorctl(observer, "--yes", "remove", dead, version)
         done = f"{dead}: was removed, because {host.name} replaces it"
     else:
         is_voter = rules.joins_as_voter(host, hosts)

@@ -1,6 +1,6 @@
 """deploy removes a dead voter only if the leader reaches its replacement: deploy_replacement.py BIN_DIR
 
-deploy relies on the text of an error for that, so this test asks real conductors. Only ssh is replaced."""
+deploy relies on the order of the leader's errors for that, so this test asks real conductors. Only ssh is replaced."""
 import json
 import pathlib
 import sys
