@@ -19,8 +19,10 @@ with_entry() {
             before = substr(text, 1, start - 1)
             if (problem == "") problem = "line " (gsub(/\n/, "", before) + 1) " of " FILENAME ": " why
         }
+        # Most of the file is comments, and it is slow to read them character by character.
+        function skip_to_special() { if (match(substr(text, i), /[\\\r\n]/)) i += RSTART - 1 }
         function skip_comment() {
-            while (!is_over())
+            for (skip_to_special(); !is_over(); skip_to_special())
                 if (take() == "\\" && take() ~ /[\r\n]/ && substr(text, i) ~ /^[ \t]*[A-Za-z_][A-Za-z0-9_]*[ \t]*=/)
                     blame("the comment ends with a backslash, so systemd before 254 ignores the next line: remove the backslash")
         }
