@@ -14,7 +14,7 @@ option(OC_FUZZ "Build the fuzz targets; needs clang (tests/fuzz)" OFF)
 
 add_compile_definitions(_GNU_SOURCE)
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes
-                    -Wpointer-arith -Wvla -Werror -fno-common)
+                    -Wpointer-arith -Wvla -Werror -fno-common -pipe)
 if(OC_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
@@ -101,3 +101,11 @@ foreach(dir shared supervisor consensus healthd rpcd packaging)
 endforeach()
 # Always: the op-node simulator of the devnet lives there. Tests themselves depend on BUILD_TESTING.
 add_subdirectory(tests)
+
+# The tests start these programs thousands of times. GCC's two shared sanitizer libraries each have their own copy of the
+# common runtime, which every process initializes and scans for leaks. Static linking is too slow for the unit tests.
+if(OC_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  foreach(program op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd op-conductor-relay conductorctl)
+    target_link_options(${program} PRIVATE -static-libasan -static-libubsan)
+  endforeach()
+endif()

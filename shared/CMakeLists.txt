@@ -7,6 +7,9 @@ target_include_directories(oc_shared PUBLIC ${CMAKE_SOURCE_DIR})
 set_source_files_properties(worker/build_id.c PROPERTIES COMPILE_DEFINITIONS
                             "OC_BUILD_ID=\"${PROJECT_VERSION}-${OC_BUILD_STAMP}\"")
 target_link_libraries(oc_shared PUBLIC Threads::Threads)
+if(OC_SANITIZE) # These files read every byte of every payload, which is slow without inlining.
+  set_source_files_properties(json/json_scan.c base/crc32c.c payload/hex.c PROPERTIES COMPILE_OPTIONS -O2)
+endif()
 
 # The sandbox of the workers.
 file(GLOB OC_SANDBOX_SOURCES CONFIGURE_DEPENDS sandbox/*.c)
