@@ -7,7 +7,9 @@ import base64
 import collections
 import contextlib
 import fcntl
+import functools
 import hmac
+import importlib.machinery
 import json
 import os
 import pathlib
@@ -19,6 +21,7 @@ import sys
 import tempfile
 import threading
 import time
+import types
 
 import plain_http
 
@@ -29,6 +32,9 @@ PORT_RANGE = range(15000, 32000)
 PORT_SHARES = 34
 HEIGHT_POLL_S = 0.1  # a block height is not a transient state, so it needs no fast polling
 LIKES = ("op-node", "follow", "elsync", "kona", "base")  # op-node-sim --like
+SIMULATOR = os.environ.get("OC_SIMULATOR")  # tests/run gives all clusters the op-node-sim without sanitizers
+JOURNAL_CHECK = ROOT / "tests/op_node_simulator/journal-check"
+LONG_JOURNALS_BYTES = 4 << 20
 L1_RETURN_MARK = 2**64 - 1  # in the file of op-node-sim's L1 (tests/op_node_simulator/l1.c)
 
 # Linux shares the processors between sessions, and each node has its own. If all parallel tests stayed in ctest's session,
@@ -226,7 +232,7 @@ class Node:
             f"--rpc.addr={self.host}", f"--rpc.port={self.rpc_port}",
             "--healthcheck.interval=1", "--healthcheck.unsafe-interval=10", "--healthcheck.min-peer-count=1",
             *(["--raft.bootstrap"] if bootstrap else []), *c.flags, *extra,
-            "--", str(c.bin_dir / "op-node-sim"),
+            "--", str(SIMULATOR or c.bin_dir / "op-node-sim"),
             f"--rpc.addr={self.host}", f"--rpc.port={self.node_port}", f"--el.port={self.el_port}", f"--data-dir={self.dir / 'node'}",
             f"--journal={self.journal}", f"--name={self.name}", f"--genesis-time={c.genesis_time}",
             f"--block-time-ms={c.block_time_ms}", f"--payload-bytes={c.payload_bytes}", *peers, *c.sim_extra, *sim_extra,
@@ -550,19 +556,42 @@ class Cluster:
 
     def check_journals(self, *args):
         """The journal checker's verdict as a dict; raises AssertionError when the chain is not sound."""
-        # Long journals take seconds, which must not slow down nodes that are measured. Short ones keep normal priority,
-        # or the tests that run in parallel would starve the check.
-        is_long = sum(n.journal.stat().st_size for n in self.nodes if n.journal.exists()) > 4 << 20
-        out = subprocess.run([*(["nice", "-n", "15"] if is_long else []), ROOT / "tests/op_node_simulator/journal-check", "--json",
-                              "--block-time-ms", str(self.block_time_ms), *map(str, args),
-                              *(f"--forced-at={t}" for t in self.forced_ms),
-                              *(["--allow-early-gossip"] if self.like == "kona" else []),
-                              *([f"--true-l1={self.true_l1.name}"] if self.true_l1 else []),
-                              *(str(n.journal) for n in self.nodes if n.journal.exists())],
-                             capture_output=True, text=True, timeout=120, check=False)
-        if out.returncode != 0:
-            raise AssertionError(f"the journal check failed:\n{out.stdout}\n{out.stderr}")
-        return json.loads(out.stdout)
+        journals = [n.journal for n in self.nodes if n.journal.exists()]
+        arguments = ["--block-time-ms", str(self.block_time_ms), *map(str, args),
+                     *(f"--forced-at={t}" for t in self.forced_ms),
+                     *(["--allow-early-gossip"] if self.like == "kona" else []),
+                     *([f"--true-l1={self.true_l1.name}"] if self.true_l1 else []), *map(str, journals)]
+        is_long = sum(path.stat().st_size for path in journals) > LONG_JOURNALS_BYTES
+        verdict = judge_long_journals(arguments) if is_long else judge_short_journals(arguments)
+        if not verdict["sound"]:
+            raise AssertionError(f"the journal check failed:\n{json.dumps(verdict)}")
+        return verdict
+
+
+@functools.cache
+def import_journal_check():
+    sys.path.append(str(JOURNAL_CHECK.parent))
+    module = types.ModuleType("journal_check")
+    importlib.machinery.SourceFileLoader(module.__name__, str(JOURNAL_CHECK)).exec_module(module)
+    return module
+
+
+def judge_short_journals(arguments):
+    """Runs the check in this process, because starting another Python would cost more than the check."""
+    check = import_journal_check()
+    try:
+        return check.judge(check.parse_arguments(arguments))
+    except (check.Problem, SystemExit) as problem:
+        raise AssertionError(f"the journal check failed: {problem!r}") from problem
+
+
+def judge_long_journals(arguments):
+    """The check takes seconds, so it gets a low priority. It must not slow down nodes that are measured."""
+    out = subprocess.run(["nice", "-n", "15", JOURNAL_CHECK, "--json", *arguments], capture_output=True, text=True,
+                         timeout=120, check=False)
+    if out.returncode != 0:
+        raise AssertionError(f"the journal check failed:\n{out.stdout}\n{out.stderr}")
+    return json.loads(out.stdout)
 
 
 def single_fault_gap_ms(block_time_ms):

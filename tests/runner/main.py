@@ -112,6 +112,8 @@ def run_ctest(title, selection, regex, slots, background=None):
 
 def run_tests(regex):
     """The tests labelled `quiet` leave the processors mostly idle, so the sanitizer build runs beside them."""
+    # The simulator is no part of the product, and tests/check runs it with sanitizers.
+    os.environ["OC_SIMULATOR"] = str(pathlib.Path("build/release/bin/op-node-sim").absolute())
     quiet_passed = True
     if list_tests(QUIET, regex):
         background = build("asan", wrapper=["tests/in-background"])
