@@ -4,8 +4,10 @@ if(TARGET oc_healthd)
   oc_add_unit_test(health_client_kinds SOURCES client_kinds_test.c LIBS oc_healthd)
   oc_add_unit_test(health_client_watch SOURCES client_watch_test.c LIBS oc_healthd)
   oc_add_unit_test(health_node_facts SOURCES node_facts_test.c LIBS oc_healthd)
-  oc_add_unit_test(health_l1_watch SOURCES l1_watch_test.c LIBS oc_healthd TIMEOUT 900) # it simulates 24 days
-  set_tests_properties(unit.health_l1_watch PROPERTIES COST 15)
+  oc_add_unit_test(health_l1_watch SOURCES l1_watch_test.c LIBS oc_healthd)
+  add_test(NAME unit.health_l1_watch_sim COMMAND health_l1_watch --campaign) # It simulates 18 days.
+  set_tests_properties(unit.health_l1_watch_sim PROPERTIES TIMEOUT 900 COST 15 LABELS check)
+  add_dependencies(simulators health_l1_watch)
   target_link_options(health_l1_watch PRIVATE -Wl,--wrap=rpc_start,--wrap=rpc_cancel)
   oc_add_unit_test(health_empty_blocks_watch SOURCES empty_blocks_watch_test.c LIBS oc_healthd)
   target_link_options(health_empty_blocks_watch PRIVATE -Wl,--wrap=rpc_start)

@@ -251,20 +251,29 @@ static uint64_t run_chain(const struct cluster *c, uint64_t for_ms)
     return worst_ms;
 }
 
+static void expect_a_day_within_the_budget(void **state, uint64_t block_ms)
+{
+    for (const struct cluster *c = CLUSTERS; c < CLUSTERS + COUNT(CLUSTERS); c++) {
+        (void)setup(state);
+        b.block_ms = block_ms;
+        const uint64_t outdated_ms = run_chain(c, DAY_MS);
+        print_message("%5" PRIu64 " ms, %-18s: %5u requests, head outdated for %" PRIu64 " ms at most\n", b.block_ms,
+                      c->name, b.requests, outdated_ms);
+        assert_in_range(b.requests, 1, b.block_ms == 12000 ? 10000 : 45000);
+        assert_in_range(outdated_ms, 0, c == CLUSTERS && b.block_ms >= 2000 ? 0 : 2 * L1_PERIOD_MAX_MS);
+    }
+}
+
 static void test_a_day_stays_within_the_budget(void **state)
 {
-    static const uint64_t BLOCKS_MS[] = {12000, 2000, 450, 250};
-    for (size_t i = 0; i < COUNT(BLOCKS_MS); i++) {
-        for (const struct cluster *c = CLUSTERS; c < CLUSTERS + COUNT(CLUSTERS); c++) {
-            (void)setup(state);
-            b.block_ms = BLOCKS_MS[i];
-            const uint64_t outdated_ms = run_chain(c, DAY_MS);
-            print_message("%5" PRIu64 " ms, %-18s: %5u requests, head outdated for %" PRIu64 " ms at most\n",
-                          b.block_ms, c->name, b.requests, outdated_ms);
-            assert_in_range(b.requests, 1, b.block_ms == 12000 ? 10000 : 45000);
-            assert_in_range(outdated_ms, 0, c == CLUSTERS && b.block_ms >= 2000 ? 0 : 2 * L1_PERIOD_MAX_MS);
-        }
-    }
+    expect_a_day_within_the_budget(state, 12000);
+}
+
+static void test_a_day_on_a_fast_l1_stays_within_the_budget(void **state)
+{
+    static const uint64_t BLOCKS_MS[] = {2000, 450, 250};
+    for (size_t i = 0; i < COUNT(BLOCKS_MS); i++)
+        expect_a_day_within_the_budget(state, BLOCKS_MS[i]);
 }
 
 static void test_a_reorg_does_not_wait_for_the_budget(void **state)
@@ -572,8 +581,9 @@ static void test_only_an_outage_repeats_the_chain_id_request(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
-int main(void)
+int main(int argc, char **argv)
 {
+    const struct CMUnitTest campaign[] = {T(test_a_day_on_a_fast_l1_stays_within_the_budget)};
     const struct CMUnitTest tests[] = {
         T(test_a_day_stays_within_the_budget),
         T(test_a_reorg_does_not_wait_for_the_budget),
@@ -592,5 +602,7 @@ int main(void)
         T(test_each_new_cause_of_a_failure_is_logged),
         T(test_only_an_outage_repeats_the_chain_id_request),
     };
+    if (argc > 1 && strcmp(argv[1], "--campaign") == 0)
+        return cmocka_run_group_tests_name("L1 watch on fast L1s", campaign, NULL, NULL);
     return cmocka_run_group_tests_name("L1 watch", tests, NULL, NULL);
 }
