@@ -23,8 +23,8 @@ def stop_chain(c):
 def cut_end(node):
     """Shortens the newest log file by its last record, or a part of it."""
     log = max((node.raft_dir / node.name).glob("*.log"))
-    data = log.read_bytes()
-    blocks = [i for i in range(len(data) // BLOCK) if any(data[i * BLOCK:(i + 1) * BLOCK])]
+    data, zeros = log.read_bytes(), bytes(BLOCK)
+    blocks = [i for i in range(len(data) // BLOCK) if data[i * BLOCK:(i + 1) * BLOCK] != zeros]
     with log.open("r+b") as f:
         f.truncate(blocks[-1] * BLOCK)
 

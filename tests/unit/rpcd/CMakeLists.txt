@@ -33,3 +33,4 @@ set_tests_properties(unit.rpcd_large_requests PROPERTIES TIMEOUT 3600 COST 30)
 set_tests_properties(unit.rpcd_process PROPERTIES COST 15)
 
 oc_add_remaining_unit_tests(rpcd oc_ctl oc_rpcd)
+target_compile_options(rpcd_rollout_controller PRIVATE -O1) # It simulates hundreds of rollouts.

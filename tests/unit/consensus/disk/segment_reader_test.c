@@ -86,7 +86,8 @@ static void check_view(const struct fixture *f, struct segment_reader *r, unsign
 {
     const uint8_t *bytes;
     assert_int_equal(segment_reader_view(r, (uint64_t)block * BLOCK, (size_t)count * BLOCK, &bytes), 0);
-    assert_memory_equal(bytes, f->expected + (size_t)block * BLOCK, (size_t)count * BLOCK);
+    /* assert_memory_equal compares byte by byte, which takes seconds here. */
+    assert_int_equal(memcmp(bytes, f->expected + (size_t)block * BLOCK, (size_t)count * BLOCK), 0);
 }
 
 static void reads_what_is_there(void **state)

@@ -2,6 +2,7 @@
 #include "cluster.h"
 
 #include "shared/base/crc32c.h"
+#include "shared/base/min_max.h"
 #include "shared/payload/record.h"
 #include "tests/l1_attributes.h"
 
@@ -13,7 +14,7 @@
 
 #include <cmocka.h>
 
-enum { ROOT = 32, FIXED = 528 };
+enum { ROOT = 32, FIXED = 528, PATTERN_BYTES = 256 };
 
 static void put(uint8_t *p, uint64_t v, unsigned bytes)
 {
@@ -57,8 +58,10 @@ struct block block_make(const struct block *parent, size_t bytes, unsigned salt)
 {
     uint8_t *transaction = malloc(bytes + 1);
     assert_non_null(transaction);
-    for (size_t i = 0; i < bytes; i++)
+    for (size_t i = 0; i < min_u64(bytes, PATTERN_BYTES); i++)
         transaction[i] = (uint8_t)(i * 7 + salt);
+    for (size_t filled = PATTERN_BYTES; filled < bytes; filled *= 2)
+        memcpy(transaction + filled, transaction, min_u64(filled, bytes - filled));
     struct block b = make(parent, transaction, bytes, salt);
     free(transaction);
     return b;
