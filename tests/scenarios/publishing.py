@@ -59,9 +59,11 @@ def restart_failed_signers(s, restart):
         s.switch(n, gossip_drop_out=100)
     started, restarts = time.monotonic(), 0
     while (lead := s.c.wait_sequencer(30)) is not healthy:
-        # Each failed voter leads once more after its first restart, which makes four. The order of the turns only
-        # biases an election, so one more can be needed.
-        assert restarts < 5, f"{healthy.name} has not led after five restarts"
+        # Each failed voter leads once more after its first restart. If its followers notice the missing blocks just
+        # before the second restart, that is its first repair after a failed attempt, and earns it a third turn
+        # (docs/internals/rounds.md). That makes six. The order of the turns only biases an election, so one more can
+        # be needed.
+        assert restarts < 7, f"{healthy.name} has not led after seven restarts"
         restarts += 1
         time.sleep(max(0, started + 3 - time.monotonic()))
         restart(lead)
