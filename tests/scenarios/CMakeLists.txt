@@ -83,8 +83,8 @@ oc_add_scenarios(base_stuck base_retries_an_invalid_block)
 set_tests_properties(scenarios.clients scenarios.base_consensus scenarios.base_stuck PROPERTIES LABELS "check;live")
 oc_add_scenarios(readers readers_of_the_newest_payload largest_reads_without_tokens
                  idle_connections_at_the_descriptor_limit)
-# The readers keep a processor busy.
-set_tests_properties(scenarios.readers PROPERTIES LABELS quiet)
+# The readers keep a processor busy, which the time budget of tests/run does not allow. No other cluster runs meanwhile.
+set_tests_properties(scenarios.readers PROPERTIES LABELS "check;live" RUN_SERIAL TRUE)
 oc_add_scenarios(hangs managed_op_nodes_hang_in_turn hung_op_nodes_that_are_spared doctor_names_a_hung_op_node)
 oc_add_scenarios(slow_answers slow_op_node_is_not_restarted rpcd_hangs_every_few_seconds)
 oc_add_scenarios(supervision unmanaged_op_node_is_reset_for_a_lost_block failed_health_check_is_repeated_soon
