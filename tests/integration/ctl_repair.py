@@ -3,12 +3,12 @@ import shutil
 import sys
 import time
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 
 def lost_volume(bin_dir):
     """The node with --raft.bootstrap loses its volume, and forms a cluster of its own."""
-    with running_cluster(bin_dir, payload_bytes=1000) as c:
+    with running_cluster(bin_dir, payload_bytes=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         first, second, _ = c.nodes
         members = [f"{n.name}={n.consensus_addr}@{n.host}:{n.rpc_port}" for n in c.nodes]
         first.stop()

@@ -5,7 +5,7 @@ import shutil
 import sys
 import tempfile
 
-from support import cl, check_logs, run_cases, show_logs
+from support import LONG_ELECTION_TIMEOUT, cl, check_logs, run_cases, show_logs
 
 VOTER, NONVOTER = 0, 1
 
@@ -57,7 +57,7 @@ def expect_refused(node, method, *params, text):
 
 def guide(bin_dir):
     directory = tempfile.mkdtemp(prefix="op-conductor-test-")
-    with cl.Cluster(directory, bin_dir=bin_dir, payload_bytes=10_000) as c:
+    with cl.Cluster(directory, bin_dir=bin_dir, payload_bytes=10_000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         try:
             guide_steps(c)
             assert c.stop() == [0, 0, 0]

@@ -7,7 +7,7 @@ import socket
 import sys
 import time
 
-from support import cl, freeze, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, freeze, run_cases, running_cluster
 
 NOT_REACHED = -32010
 ON = "conductor_onMember"
@@ -111,7 +111,7 @@ def the_leader_dies_in_a_call(lead, first, second):
 
 
 def calls(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000) as c:
+    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         lead = c.wait_sequencer()
         first, second = (n for n in c.nodes if n is not lead)
         answers_are_unchanged(c, lead, first, second)

@@ -7,7 +7,7 @@ import sys
 import threading
 import urllib.request
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -103,7 +103,8 @@ def check_lost_quorum(c, leader, followers):
 
 
 def cluster(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, flags=["--healthcheck.unsafe-interval=3"]) as c:
+    with running_cluster(bin_dir, block_time_ms=500,
+                         flags=[LONG_ELECTION_TIMEOUT, "--healthcheck.unsafe-interval=3"]) as c:
         leader = c.leader()
         followers = [n for n in c.nodes if n is not leader]
         check_errors(leader, followers[0])

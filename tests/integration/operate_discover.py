@@ -11,7 +11,7 @@ import sys
 import tempfile
 import tomllib
 
-from support import ROOT, cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, ROOT, cl, run_cases, running_cluster
 from go_stand_in import GoCluster
 from outside import OutsideNode
 
@@ -224,7 +224,8 @@ def shadow(d, bin_dir):
 
 
 def described(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flashblocks=True) as c:
+    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flashblocks=True,
+                         flags=[LONG_ELECTION_TIMEOUT]) as c:
         lead = c.wait_sequencer()
         heir, follower = (n for n in c.nodes if n is not lead)
         heir.metrics_port, = cl.free_ports(1)

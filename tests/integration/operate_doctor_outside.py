@@ -7,7 +7,7 @@ import shutil
 import sys
 import urllib.request
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 
 def next_step(node):
@@ -30,7 +30,7 @@ def start_empty(node, **how):
 
 def joined_file(bin_dir):
     """The storage is emptied, and the file beside it keeps --raft.bootstrap from forming a second cluster."""
-    with running_cluster(bin_dir, nodes=2, block_time_ms=500) as c:
+    with running_cluster(bin_dir, nodes=2, block_time_ms=500, flags=[LONG_ELECTION_TIMEOUT]) as c:
         node, other = c.nodes
         node.kill_tree()
         start_empty(other)

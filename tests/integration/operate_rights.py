@@ -8,7 +8,7 @@ import pathlib
 import socket
 import sys
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 ON = "conductor_onMember"
 
@@ -99,7 +99,8 @@ def two_secrets(c, first, second, other):
 
 
 def rights(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, tokens=True) as c:
+    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, tokens=True,
+                         flags=[LONG_ELECTION_TIMEOUT]) as c:
         lead = c.wait_sequencer()
         first, second = (n for n in c.nodes if n is not lead)
         other = os.urandom(32)

@@ -8,7 +8,7 @@ import sys
 import time
 
 from operate_commands import roles
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 ROLL = ("node", "restart", "--rolling", "--yes")
 
@@ -119,7 +119,7 @@ def halted_and_one_down(c):
 
 
 def rolling(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000) as c:
+    with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails,
                      the_untouched_op_node_refuses_the_blocks):
             begin = time.monotonic()

@@ -4,7 +4,7 @@ import os
 import sys
 import time
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 
 def rejection(node, envelope, **changes):
@@ -17,7 +17,7 @@ def rejection(node, envelope, **changes):
 
 
 def future_block(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=1000) as c:
+    with running_cluster(bin_dir, block_time_ms=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         def is_rejected_as_future():
             """If the sequencer commits first, the block is rejected as a conflict instead."""
             lead = c.wait_sequencer()
@@ -32,7 +32,7 @@ def future_block(bin_dir):
 
 
 def kona_is_spared(bin_dir):
-    with running_cluster(bin_dir, like="kona", block_time_ms=1000) as c:
+    with running_cluster(bin_dir, like="kona", block_time_ms=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         envelope = c.wait_sequencer().call("conductor_latestUnsafePayload")
         pids = [n.child_pid("op-node") for n in c.nodes]
         assert all(pids)

@@ -16,7 +16,8 @@ import cluster as cl
 # Short blocks make a test fast, but they shorten the progress deadline too. At 250 ms blocks, another test that delays
 # one disk write by 0.8 s would cause a failover. This is the deadline of 1 s blocks.
 USUAL_DEADLINE = "--failover.min-deadline=2300ms"
-# doctor warns if a disk write takes over half the election timeout. Beside other tests, one can take 200 ms.
+# For tests that expect the leader to stay. Beside other tests, a node with sanitizers can be silent for half a second,
+# which would cause an election. Also, doctor warns if a disk write takes over half the election timeout.
 LONG_ELECTION_TIMEOUT = "--raft.heartbeat-timeout=1s"
 
 

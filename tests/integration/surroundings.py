@@ -5,7 +5,7 @@ import re
 import signal
 import sys
 
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 
 def get(node, path, method="GET", headers=()):
@@ -24,7 +24,8 @@ def wait_answer(node, path, *wanted, method="GET"):
 
 
 def probes(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, tokens=True, flags=["--rpc.http-body-limit-mb=5"]) as c:
+    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, tokens=True,
+                         flags=[LONG_ELECTION_TIMEOUT, "--rpc.http-body-limit-mb=5"]) as c:
         lead = c.wait_sequencer()
         assert get(lead, "/", "POST", {"Content-Length": "5242881"}) == (413, "content length too large (5242881>5242880)\n")
         other = next(n for n in c.nodes if n is not lead)
@@ -49,7 +50,8 @@ def probes(bin_dir):
 def hook(bin_dir):
     command = "echo uid=$(id -u) fds $(ls /proc/self/fd) $(grep CapPrm /proc/self/status) $(env | sort); sleep 20 & exit 3"
     os.environ["SOME_SECRET"] = "hush"
-    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, flags=[f"--hook.leader-change={command}"]) as c:
+    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000,
+                         flags=[LONG_ELECTION_TIMEOUT, f"--hook.leader-change={command}"]) as c:
         old = c.wait_sequencer()
         for n in c.nodes:
             n.ctl("wait-ready")

@@ -17,7 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 import browser
-from support import cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
 
 SKIPPED = 77  # as CMakeLists.txt tells ctest
 EVIL = "<marquee>\"'&lt;"  # an allowed name of a server that looks like markup
@@ -82,7 +82,7 @@ def check_off(node):
 
 
 def surface(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500) as c:
+    with running_cluster(bin_dir, block_time_ms=500, flags=[LONG_ELECTION_TIMEOUT]) as c:
         leader = c.leader()
         check_headers(leader)
         check_status(c, leader)
@@ -90,7 +90,8 @@ def surface(bin_dir):
 
 
 def waiting(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, sim_extra=("--sequencer.max-safe-lag=15",)) as c:
+    with running_cluster(bin_dir, block_time_ms=500, sim_extra=("--sequencer.max-safe-lag=15",),
+                         flags=[LONG_ELECTION_TIMEOUT]) as c:
         for node in c.nodes:
             node.node_call("sim_set", {"safe_after_blocks": 10**9})
         leader = cl.wait_for(lambda: (n := c.leader()) and n.status()["waits_for"] == "safe_head" and n, 40, "the limit")
