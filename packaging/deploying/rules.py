@@ -23,7 +23,9 @@ class Member:
 def find_observer(hosts: list[Host]) -> Host | None:
     """Returns the host with the best view of the cluster: the leader, or a follower if ssh cannot reach the leader."""
     informed = [host for host in hosts if host.leader]
-    informed.sort(key=lambda host: (host.status.get("term", 0), host.leader == host.name))
+    # A new host that was started with --raft.bootstrap by mistake leads too, and its term may be the highest.
+    established = [host for host in informed if host.cluster_id or len(host.status["servers"]) > 1]
+    informed = sorted(established or informed, key=lambda host: (host.status.get("term", 0), host.leader == host.name))
     return informed[-1] if informed else None
 
 

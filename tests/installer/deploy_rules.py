@@ -201,6 +201,14 @@ def check_death_during_survey():
     assert "no majority without c" in rules.obstacle_to_restart(job.hosts[1], job.hosts, True)
 
 
+def check_lone_leader():
+    """c was started with --raft.bootstrap by mistake, and leads a cluster of its own."""
+    *members, lone = cluster("ready", "ready", "ready", members="ab")
+    lone.facts["status"] = json.dumps({"leader": {"id": "c"}, "term": 9, "servers": [{"id": "c"}]})
+    assert rules.find_observer([*members, lone]) is rules.find_observer([lone, *members]) is members[0]
+    assert rules.find_observer([lone]) is lone
+
+
 if __name__ == "__main__":
     check_lists()
     check_contradictions()
@@ -211,3 +219,4 @@ if __name__ == "__main__":
     check_joining()
     check_initial_members()
     check_death_during_survey()
+    check_lone_leader()
