@@ -20,13 +20,14 @@ void first_reset_note_status(struct first_reset *r, const struct node_status *s,
     const bool is_timing = r->began_ns != 0 && r->ended_ns == 0;
     if (!hash_is_known(s->safe_head.hash)) {
         if (!is_timing)
-            *r = (struct first_reset){.began_ns = time.now_ns};
+            *r = (struct first_reset){.began_ns = time.now_ns, .calls = r->calls_since_status};
     } else if (is_timing) {
         r->ended_ns = time.now_ns;
         r->queued_wall_s = time.wall_s;
     } else if (has_newer_block(r, s, is_sequencing, block_time_ms)) {
         r->is_over = true;
     }
+    r->calls_since_status = 0;
 }
 
 void first_reset_note_calls(struct first_reset *r, unsigned count, const struct block_id *head,
@@ -34,6 +35,7 @@ void first_reset_note_calls(struct first_reset *r, unsigned count, const struct 
 {
     r->queued_wall_s = time.wall_s;
     r->queued_head = *head;
+    r->calls_since_status += count;
     if (time.now_ns < first_reset_end_ns(r)) {
         r->calls += count;
         return;

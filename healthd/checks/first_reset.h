@@ -8,7 +8,8 @@
  *
  * 1. The sync status has no safe head until the first reset has ended, which shows how long a reset takes. The reset is
  *    "under way" until the queued ones have had that time too. Meanwhile no health check makes an admin call, and the
- *    node is not ready.
+ *    node is not ready. The queued ones include those of calls that came just before the first status without a safe
+ *    head. For example, the leader's client restarts, and a retried stop reaches it before the next health check.
  * 2. The estimate may be too short, or healthd may have started too late to see step 1. Further calls therefore come
  *    at doubling intervals, so that resets of any length can end.
  * 3. The engine handles resets and blocks in order. Once it has imported a block that is newer than the last admin
@@ -25,6 +26,8 @@ struct first_reset {
     uint64_t ended_ns;   /* When a status had a safe head again, or 0 if none has since. */
     unsigned calls;      /* The admin calls that were made while the reset was under way. */
     unsigned late_calls; /* The rounds of admin calls since then. */
+    /* The admin calls since the last status. If the next one shows a new client, they count as `calls`. */
+    unsigned calls_since_status;
     uint64_t next_call_ns;
     uint64_t queued_wall_s;      /* The last time at which the sequencer may have queued a reset. */
     struct block_id queued_head; /* The client's unsafe head at the last admin call, if known. */

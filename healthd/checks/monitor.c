@@ -17,6 +17,7 @@
 
 void monitor_invalidate_identity(struct monitor *m)
 {
+    m->may_have_restarted = true;
     m->next_identity_ns = 0;
     m->page.last.is_identified = 0;
     client_watch_note_possible_restart(&m->client);
@@ -137,7 +138,7 @@ static bool may_ask_sequencer(const struct monitor *m, enum round_kind kind, uin
     if (!may_be_harmed)
         return true;
     /* Only a status shows whether the client has just started, and its admin API is up a second before it has one. */
-    if (h->node_reachable == 0)
+    if (h->node_reachable == 0 || m->may_have_restarted)
         return false;
     if (first_reset_permits_call(&m->first_reset, now_ns))
         return true;
@@ -295,7 +296,8 @@ void monitor_note_invalid(struct monitor *m, const struct block_id *block)
 
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result, uint64_t now_ns)
 {
-    if (result->verb != NODE_CMD_FOLLOW && result->verb != NODE_CMD_ACCEPT_RUNNING)
+    const bool calls_sequencer = result->verb != NODE_CMD_FOLLOW && result->verb != NODE_CMD_ACCEPT_RUNNING;
+    if (calls_sequencer && result->rc != NODE_UNREACHABLE)
         monitor_note_admin_calls(m, 1, now_ns);
     client_watch_note_result(result, &m->page.last.client);
     /* Only a full check shows which blocks the execution client lacks. Request one if a replay has supplied some of the

@@ -26,6 +26,7 @@ struct monitor {
     struct round *liveness_round; /* The liveness or ping round in progress, or NULL. */
     bool node_down;               /* The managed op-node has exited. */
     bool has_answered;            /* A command, such as a replay, has read op-node's status since `round` began. */
+    bool may_have_restarted;      /* No status has arrived since monitor_invalidate_identity. */
     bool clock_distrusted;
     bool el_seen;              /* The execution client has responded at least once. */
     unsigned el_silent_checks; /* Consecutive full checks that the execution client did not answer. */

@@ -34,6 +34,16 @@ static void watch_first_reset(struct monitor *m, const struct node_status *s, ui
     h->sequencer_active = h->conductor_enabled = NODE_DONT_KNOW;
 }
 
+/* Forgets the first reset and the admin calls of a client that has exited. If a command has read a status or finished
+ * during the round, it may already have reached the next client. The next round then decides. */
+static void forget_exited_client(struct monitor *m, const struct round_facts *f)
+{
+    if (f->node_gone < f->node_calls || m->has_answered || m->round_generation != m->active_generation)
+        return;
+    m->first_reset = (struct first_reset){0};
+    m->page.last.client.is_in_first_reset = 0;
+}
+
 void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
@@ -49,6 +59,7 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
         m->facts.may_have_lost_blocks = true;
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
         m->head_moved_ns = now_ns;
+    m->may_have_restarted = false;
     h->node_reachable = 1;
     h->node_gone = 0;
     h->unsafe_head = s->unsafe_head;
@@ -194,10 +205,6 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     /* op-node counts as gone if every call of the round found its connection refused or broken, unless op-node has
      * meanwhile answered a status call for one of the supervisor's commands. */
     h->node_gone = f->node_gone == f->node_calls && !m->has_answered;
-    if (h->node_gone) {
-        m->first_reset = (struct first_reset){0};
-        h->client.is_in_first_reset = 0;
-    }
     if (m->has_answered && !f->check.sync.ok)
         m->full_wanted = true;
     if (f->admin_calls > 0 || !f->node_answered)
@@ -270,6 +277,7 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     struct msg_health *h = &m->page.last;
     uint64_t now_ns = clock_mono_ns();
     bool was_reachable = h->node_reachable != 0;
+    const bool lacked_status = !was_reachable || m->may_have_restarted;
     bool fast = now_ns < m->fast_until_ns;
     m->round = NULL;
     m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
@@ -298,12 +306,13 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
         m->facts.may_have_lost_blocks = true;
         monitor_invalidate_identity(m);
     }
+    forget_exited_client(m, f);
     if (kind != ROUND_PROBE)
         apply_sequencer_state(m, f, now_ns);
     if (kind == ROUND_FULL) {
         apply_full_round(m, f, now_ns);
         plan_recheck(m, now_ns);
-        if (f->admin_calls == 0 && f->check.sync.ok && !was_reachable) /* The next round may be allowed to ask. */
+        if (f->admin_calls == 0 && f->check.sync.ok && lacked_status) /* The next round may be allowed to ask. */
             m->full_wanted = true;
         empty_blocks_watch_note_check(&m->empty, f, now_ns);
         monitor_emit(m, true, now_ns);

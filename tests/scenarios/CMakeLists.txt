@@ -78,7 +78,7 @@ oc_add_scenarios(clients kona_goes_on_after_a_failed_commit_managed base_leads_a
                  large_block_by_the_engine_api_op_node engine_api_mistakes_are_found_at_start)
 oc_add_scenarios(base_consensus base_restarts_with_a_slow_reset_outside base_builds_on_a_lost_origin
                  base_dies_in_its_first_reset base_is_wedged_before_its_conductor_starts)
-oc_add_scenarios(base_stuck base_retries_an_invalid_block)
+oc_add_scenarios(base_stuck base_retries_an_invalid_block base_is_stopped_before_its_first_status)
 # These check compatibility with the other consensus clients.
 set_tests_properties(scenarios.clients scenarios.base_consensus scenarios.base_stuck PROPERTIES LABELS "check;live")
 oc_add_scenarios(readers readers_of_the_newest_payload largest_reads_without_tokens

@@ -50,6 +50,19 @@ def base_restarts_with_a_slow_reset(s):
 
 
 @scenario(like="base", **OUTSIDE)
+def base_is_stopped_before_its_first_status(s):
+    """The leader's client restarts, and gets a stop before a status shows its reset. No health check adds another."""
+    begin_outside(s)
+    old = s.c.wait_sequencer()
+    old.stop_op_node()
+    cl.wait_for(lambda: "command=stop result=unreachable" in old.log_text(), 10, "a stop to fail")
+    old.start_op_node("--sequencer.stopped", f"--sim=first_reset_ms={RESET_MS}", "--sim=l1_delay_ms=600")
+    cl.wait_for(lambda: old.status()["client"]["first_reset"], 10, "the reset")
+    s.wait_ready(old)
+    assert s.count(old, "reset_queued") == 1, f"the conductor's calls have added {s.count(old, 'reset_queued')} resets"
+
+
+@scenario(like="base", **OUTSIDE)
 def base_dies_in_its_first_reset(s):
     """The health checks keep their pace while the client is gone, although its reset never ended."""
     def checks():

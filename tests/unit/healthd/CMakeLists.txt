@@ -14,6 +14,7 @@ if(TARGET oc_healthd)
   oc_add_unit_test(health_empty_blocks_watch SOURCES empty_blocks_watch_test.c LIBS oc_healthd)
   target_link_options(health_empty_blocks_watch PRIVATE -Wl,--wrap=rpc_start)
   oc_add_unit_test(health_facts SOURCES facts_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads)
+  oc_add_unit_test(health_monitor SOURCES monitor_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads)
   oc_add_unit_test(health_jsonrpc SOURCES jsonrpc_test.c fake_node.c fake_blocks.c LIBS oc_healthd Threads::Threads)
   foreach(name op_node_commands rewind_commands client_commands)
     oc_add_unit_test(health_${name} SOURCES ${name}_test.c commands_bench.c fake_node.c fake_blocks.c

@@ -64,6 +64,19 @@ static void test_calls_that_were_made_too_early_extend_the_estimate(void **state
     assert_true(first_reset_permits_call(&r, at(50).now_ns));
 }
 
+static void test_a_call_before_the_first_status_extends_the_estimate(void **state)
+{
+    struct first_reset r = {0};
+    (void)state;
+    first_reset_note_calls(&r, 2, &head, at(0));
+    show(&r, 1, true, 0); /* Those two calls have reached the previous process. */
+    first_reset_note_calls(&r, 1, &head, at(2));
+    show(&r, 2, false, 0);
+    show(&r, 12, true, 0);
+    assert_false(first_reset_permits_call(&r, at(32).now_ns));
+    assert_true(first_reset_permits_call(&r, at(42).now_ns));
+}
+
 static void test_only_a_block_from_after_the_last_call_ends_the_pauses(void **state)
 {
     struct first_reset r = {0};
@@ -97,6 +110,7 @@ int main(void)
         cmocka_unit_test(test_a_reset_that_is_seen_from_its_start_is_not_repeated),
         cmocka_unit_test(test_the_resets_end_however_late_healthd_starts),
         cmocka_unit_test(test_calls_that_were_made_too_early_extend_the_estimate),
+        cmocka_unit_test(test_a_call_before_the_first_status_extends_the_estimate),
         cmocka_unit_test(test_only_a_block_from_after_the_last_call_ends_the_pauses),
         cmocka_unit_test(test_a_built_block_ends_the_pauses_whatever_its_timestamp),
     };

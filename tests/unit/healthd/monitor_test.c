@@ -1,0 +1,69 @@
+/* Which health checks make admin calls to base-consensus. */
+#include "fake_node.h"
+
+#include "healthd/checks/monitor.h"
+#include "shared/base/clock.h"
+#include "shared/base/log.h"
+#include "shared/base/time_limits.h"
+#include "shared/clients/client_kinds.h"
+#include "tests/outbound_loop.h"
+#include "tests/unit/testing.h"
+
+#include <curl/curl.h>
+
+static unsigned full_checks;
+
+static void on_health(void *ctx, const struct page_health *page)
+{
+    (void)ctx;
+    full_checks += page->last.is_full_check;
+}
+
+static void run_until_full_check(struct monitor *m)
+{
+    const uint64_t limit_ns = clock_mono_ns() + 20000 * MS_NS;
+    for (const unsigned before = full_checks; full_checks == before; test_loop_step(5)) {
+        assert_true(clock_mono_ns() < limit_ns);
+        (void)monitor_tick(m, clock_mono_ns());
+    }
+}
+
+/* The connection may have closed because the client restarted, and the next process may already be listening. */
+static void test_a_status_precedes_the_admin_calls_after_a_lost_connection(void **state)
+{
+    struct config_healthd config = {.node_kind = CLIENT_BASE, .interval_ms = 60000, .unsafe_interval_ms = 60000};
+    struct fake_node *node = fake_node_new(100);
+    struct outbound *http = test_outbound_new(NULL);
+    (void)state;
+    fake_node_url(node, config.node_rpc, sizeof config.node_rpc);
+    fake_node_url(node, config.execution_rpc, sizeof config.execution_rpc);
+    fake_node_set_timestamp(node, clock_wall_ms() / 1000 + 600); /* This block proves that the resets are over. */
+    struct monitor *m = monitor_new(http, &config, clock_mono_ns(), on_health, NULL);
+    run_until_full_check(m);
+    monitor_request_check(m);
+    run_until_full_check(m);
+    assert_int_equal(monitor_page(m)->last.client.may_restart_reset, 0);
+
+    const unsigned calls = fake_node_calls(node, FAKE_ENABLED);
+    monitor_note_connection_lost(m, clock_mono_ns());
+    run_until_full_check(m);
+    assert_int_equal(fake_node_calls(node, FAKE_ENABLED), calls);
+    run_until_full_check(m);
+    assert_int_equal(fake_node_calls(node, FAKE_ENABLED), calls + 1);
+    monitor_free(m);
+    test_outbound_free(http);
+    fake_node_free(node);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_status_precedes_the_admin_calls_after_a_lost_connection),
+    };
+    log_set_level(LOG_LEVEL_COUNT);
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+        return 1;
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    curl_global_cleanup();
+    return failures;
+}
