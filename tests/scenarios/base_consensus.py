@@ -127,6 +127,7 @@ def base_is_wedged_before_its_conductor_starts(s):
         s.c.wait_sequencer(10, not_this=old)
     cl.wait_for(lambda: "client_stuck" in findings(old), 20, "doctor to report the client")
     old.stop()
+    s.switch(old, lose_commits=50)  # For half a second, so the first health check ends before a commit arrives.
     s.start(old)
     old.wait_rpc()
 

@@ -33,6 +33,7 @@ static uint64_t check_clients(const struct facts *f)
     found |= COND_IF(NODE_UNRESPONSIVE, !op_node_answers(n));
     found |= COND_IF(EL_LOST_BLOCKS, op_node_fails(n, HEALTH_EL_LOST));
     found |= COND_IF(WEDGED, op_node_fails(n, HEALTH_WEDGED) || facts_repeats_commit(f));
+    found |= COND_IF(MAY_BE_WEDGED, facts_may_repeat_commit_unseen(f));
     found |= COND_IF(FIRST_RESET, h->client.is_in_first_reset != 0);
     found |= COND_IF(CHECK_FAILS, !op_node_is_healthy_except_age(n));
     found |= COND_IF(NO_PEERS, n->has_no_peers);

@@ -38,6 +38,7 @@ static const struct {
     ROW(EL_SYNCING,         HEALTH,   EL_SYNCING,         NONE,        false),
     ROW(EL_AWAITS_REPLAY,   HEALTH,   EL_SYNCING,         FULL,        false),
     ROW(LAGGING,            HEALTH,   LAGGING,            MAYBE,       false),
+    ROW(MAY_BE_WEDGED,      HEALTH,   UNKNOWN,            MAYBE,       false),
     ROW(RESETTING,          HEALTH,   OK,                 MAYBE,       false),
     ROW(NO_HEAD,            HEALTH,   OK,                 MAYBE,       false),
     ROW(ORPHANED,           HEALTH,   OK,                 MAYBE,       false),

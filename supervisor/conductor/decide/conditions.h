@@ -37,6 +37,7 @@ enum condition {
     COND_EL_SYNCING,
     COND_EL_AWAITS_REPLAY,
     COND_LAGGING,
+    COND_MAY_BE_WEDGED, /* The conductor has not run for long enough to rule out COND_WEDGED. */
     COND_RESETTING,
     COND_NO_HEAD, /* op-node needs a replay, because it has no head, or a head that its execution client lacks. */
     COND_ORPHANED,

@@ -343,6 +343,13 @@ bool facts_repeats_commit(const struct facts *f)
            f->now_ns < n->follower_commit_ns + LIMIT_UNREACHABLE_MS * MS_NS;
 }
 
+bool facts_may_repeat_commit_unseen(const struct facts *f)
+{
+    const bool has_listened = f->rpcd.is_up && f->now_ns >= f->rpcd.up_ns + LIMIT_UNREACHABLE_MS * MS_NS;
+    return op_node_has_quirk(&f->node, QUIRK_REPEATS_REFUSED) && !f->node.is_managed &&
+           !cluster_is_led_here(&f->cluster) && !has_listened;
+}
+
 struct ownership facts_ownership(const struct facts *f)
 {
     return op_node_owner_find(&f->node.health.facts, &f->cluster.view, f->opts->server_id, f->cluster.last.leader_id);

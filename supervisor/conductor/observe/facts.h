@@ -127,6 +127,9 @@ uint64_t facts_min_safe_head(const struct facts *f);
 bool facts_is_at_safe_lag(const struct facts *f);
 /* Returns whether this node does not lead, and its client keeps retrying a commit that can no longer succeed. */
 bool facts_repeats_commit(const struct facts *f);
+/* Returns whether rpcd has served too briefly for the absence of such retries to mean anything. An unmanaged client
+ * stays stuck while its conductor restarts, and passes a health check that can end before its next retry arrives. */
+bool facts_may_repeat_commit_unseen(const struct facts *f);
 struct ownership facts_ownership(const struct facts *f);
 /* Returns whether this cluster has no block, and op-node runs a sequencer that may be somebody else's. For example, the
  * conductors are on trial beside those of another cluster, which runs the chain. A resume does not change the result.

@@ -6,8 +6,10 @@
 void rpcd_health_note(struct rpcd_health *rpcd, bool is_up, uint64_t now_ns)
 {
     rpcd->is_up = is_up;
-    if (is_up)
+    if (is_up) {
+        rpcd->up_ns = now_ns;
         return;
+    }
     if (now_ns < rpcd->crash_loop_until_ns)
         rpcd->unstable_until_ns = now_ns + LIMIT_RPCD_PENALTY_MS * MS_NS;
     rpcd->crash_loop_until_ns = max_u64(rpcd->unstable_until_ns, now_ns + LIMIT_CRASH_LOOP_MS * MS_NS);

@@ -10,6 +10,7 @@ struct rpcd_health {
     bool is_up;
     bool is_cut_off;              /* rpcd is running, but has no channel to consensus. */
     uint64_t hung_ns;             /* When rpcd was last killed because it hung, or 0 if it never was. */
+    uint64_t up_ns;               /* When rpcd last began to serve. */
     uint64_t down_ns;             /* When rpcd last exited. */
     uint64_t crash_loop_until_ns; /* If rpcd exits again before this time, it is in a crash loop. */
     uint64_t unstable_until_ns;   /* rpcd counts as unstable until this time, after a crash loop or a repeated hang. */

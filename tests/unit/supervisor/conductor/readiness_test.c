@@ -143,6 +143,32 @@ static void test_a_health_check_expires(void **state)
     opts.health_interval_ms = 1000;
 }
 
+/* Only its retried commits show that base-consensus is stuck, and none arrives before rpcd serves. */
+static void test_a_new_conductor_first_listens_for_retried_commits(void **state)
+{
+    static const struct {
+        enum client_kind kind;
+        bool is_managed, leads, is_rpcd_up;
+        uint64_t served_ms;
+        enum ready_reason readiness;
+    } rows[] = {
+        {CLIENT_BASE, false, false, false, 5000, READY_UNKNOWN}, {CLIENT_BASE, false, false, true, 1999, READY_UNKNOWN},
+        {CLIENT_BASE, false, false, true, 2000, READY_OK},       {CLIENT_BASE, true, false, true, 0, READY_OK},
+        {CLIENT_BASE, false, true, true, 0, READY_OK},           {CLIENT_OP_NODE, false, false, true, 0, READY_OK},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)make_ready(state);
+        in.node.health.client.kind = rows[i].kind;
+        in.node.is_managed = rows[i].is_managed;
+        in.cluster.leadership = rows[i].leads ? LEADERSHIP_HERE : LEADERSHIP_UNKNOWN;
+        rpcd_health_note(&in.rpcd, true, in.now_ns);
+        in.node.checked_ns = in.now_ns += rows[i].served_ms * MS;
+        if (!rows[i].is_rpcd_up)
+            rpcd_health_note(&in.rpcd, false, in.now_ns);
+        assert_int_equal(assess_now().rank.readiness, rows[i].readiness);
+    }
+}
+
 /* When the sequencer stalls, all heads get old. That must not keep other nodes from taking over. */
 static void test_an_old_head_of_the_whole_chain(void **state)
 {
@@ -420,6 +446,7 @@ int main(void)
         T(test_the_execution_client_hangs),
         cmocka_unit_test_setup(test_reasons_of_the_node, make_ready),
         cmocka_unit_test_setup(test_a_health_check_expires, make_ready),
+        cmocka_unit_test(test_a_new_conductor_first_listens_for_retried_commits),
         cmocka_unit_test_setup(test_an_old_head_of_the_whole_chain, make_ready),
         cmocka_unit_test_setup(test_a_window_without_limit, make_ready),
         cmocka_unit_test_setup(test_reasons_of_the_cluster, make_ready),
