@@ -38,7 +38,6 @@ static const struct {
     ROW(EL_SYNCING,         HEALTH,   EL_SYNCING,         NONE,        false),
     ROW(EL_AWAITS_REPLAY,   HEALTH,   EL_SYNCING,         FULL,        false),
     ROW(LAGGING,            HEALTH,   LAGGING,            MAYBE,       false),
-    ROW(MAY_BE_WEDGED,      HEALTH,   UNKNOWN,            MAYBE,       false),
     ROW(RESETTING,          HEALTH,   OK,                 MAYBE,       false),
     ROW(NO_HEAD,            HEALTH,   OK,                 MAYBE,       false),
     ROW(ORPHANED,           HEALTH,   OK,                 MAYBE,       false),
@@ -60,6 +59,7 @@ static const struct {
     ROW(NO_CONSENSUS,       OPERATOR, NO_CONSENSUS,       FULL,        false),
     ROW(NOT_MEMBER,         OPERATOR, NOT_MEMBER,         FULL,        false),
     ROW(NO_LEADER,          OPERATOR, NO_LEADER,          FULL,        false),
+    ROW(MAY_BE_WEDGED,      PEERS,    UNKNOWN,            FULL,        false),
 };
 #undef ROW
 /* clang-format on */

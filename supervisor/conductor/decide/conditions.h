@@ -37,7 +37,6 @@ enum condition {
     COND_EL_SYNCING,
     COND_EL_AWAITS_REPLAY,
     COND_LAGGING,
-    COND_MAY_BE_WEDGED, /* The conductor has not run for long enough to rule out COND_WEDGED. */
     COND_RESETTING,
     COND_NO_HEAD, /* op-node needs a replay, because it has no head, or a head that its execution client lacks. */
     COND_ORPHANED,
@@ -59,6 +58,9 @@ enum condition {
     COND_NO_CONSENSUS,
     COND_NOT_MEMBER,
     COND_NO_LEADER,
+    /* The conductor has not run for long enough to rule out COND_WEDGED. This must not limit eligibility. If all
+     * conductors restart, the healthy nodes would delay their campaigns, and one that is stuck could win. */
+    COND_MAY_BE_WEDGED,
     COND_COUNT
 };
 

@@ -278,9 +278,11 @@ static void test_a_wedged_client_cannot_lead(void **state)
 {
     (void)state;
     follow_with(CLIENT_BASE);
-    stay(1000, 10, NODE_NO); /* A new conductor cannot rule it out yet. */
-    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_MAYBE);
+    stay(1000, 10, NODE_NO); /* A new conductor cannot rule it out yet, which must not delay an election. */
+    assert_int_equal(f->record.reason, READY_UNKNOWN);
+    assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
     stay(2000, 10, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OK);
     assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);
     f->more.failing = HEALTH_BIT(HEALTH_WEDGED);
     stay(1000, 10, NODE_NO);

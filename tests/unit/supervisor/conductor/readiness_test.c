@@ -165,7 +165,7 @@ static void test_a_new_conductor_first_listens_for_retried_commits(void **state)
         in.node.checked_ns = in.now_ns += rows[i].served_ms * MS;
         if (!rows[i].is_rpcd_up)
             rpcd_health_note(&in.rpcd, false, in.now_ns);
-        assert_int_equal(assess_now().rank.readiness, rows[i].readiness);
+        assert_int_equal(assess_now().readiness, rows[i].readiness);
     }
 }
 
