@@ -12,7 +12,8 @@ FOR_ALL = """
 
 # The first wants a stop where a restart is right. The second wants a sequencer to outlive refused commits.
 NOT_FOR_RUST = ("old_leader_does_not_stop", "conductors_restarted_beside_a_live_sequencer")
-LEFT_OUT = {"kona": NOT_FOR_RUST, "base": NOT_FOR_RUST}
+# base-consensus needs an operator after an L1 reorg, which base_builds_on_a_lost_origin plays.
+LEFT_OUT = {"kona": NOT_FOR_RUST, "base": (*NOT_FOR_RUST, "reorg_during_a_transfer_with_l1")}
 
 
 def default_names(kind, scenarios):
