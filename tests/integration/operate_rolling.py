@@ -8,7 +8,7 @@ import sys
 import time
 
 from operate_commands import roles
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+from support import LONG_ELECTION_TIMEOUT, cl, freeze, run_cases, running_cluster
 
 ROLL = ("node", "restart", "--rolling", "--yes")
 
@@ -28,6 +28,10 @@ def in_grace_period(c, asked):
                 seen.append(process.stdout.readline())
                 assert seen[-1], seen
             yield process, c.node(seen[-1].split(":")[0])
+        except subprocess.TimeoutExpired:
+            process.kill()
+            print("".join(seen) + process.communicate()[0])
+            raise
         finally:
             process.kill()
 
@@ -52,6 +56,26 @@ def the_new_leader_fails(c):
         heir.kill_child("op-node")
         text = process.communicate(timeout=60)[0]
     assert process.returncode == 1 and f"{heir.name} failed in the grace period" in text, text
+    assert f"left to restart: {lead.name}\n" in text and c.wait_sequencer() is lead and pids(lead) == before, text
+
+
+def the_new_op_node_exits_between_two_polls(c):
+    """No failover shows this exit, because the new leader has nobody to yield to until its op-node is back."""
+    lead, asked, _ = roles(c)
+    before = pids(lead)
+    with in_grace_period(c, asked) as (process, heir):
+        freeze(process.pid)
+        others = [n for n in c.nodes if n is not heir]
+        for n in others:
+            heir.ctl("drain", n.name, "--force")
+        killed = heir.kill_child("op-node")
+        cl.wait_for(lambda: pids(heir)[0] not in (0, killed), 20, "the next op-node")
+        c.wait_blocks(2, 20)
+        for n in others:
+            heir.ctl("undrain", n.name)
+        process.send_signal(signal.SIGCONT)
+        text = process.communicate(timeout=45)[0]
+    assert process.returncode == 1 and f"{heir.name} failed in the grace period: its op-node has exited" in text, text
     assert f"left to restart: {lead.name}\n" in text and c.wait_sequencer() is lead and pids(lead) == before, text
 
 
@@ -121,7 +145,7 @@ def halted_and_one_down(c):
 def rolling(bin_dir):
     with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails,
-                     the_untouched_op_node_refuses_the_blocks):
+                     the_new_op_node_exits_between_two_polls, the_untouched_op_node_refuses_the_blocks):
             begin = time.monotonic()
             step(c)
             print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)

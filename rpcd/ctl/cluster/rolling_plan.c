@@ -272,6 +272,12 @@ static bool has_progressed(const struct rolling_grace *p, const struct conductor
     return status->consensus_head.number > p->head;
 }
 
+static bool has_op_node_exited(const struct rolling_grace *p, const struct conductor_status *status)
+{
+    const bool is_down = status->op_node != NULL && status->op_node->state != LIFE_RUNNING;
+    return is_down || rolling_incarnation(status) != p->incarnation;
+}
+
 enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
                                         char ret_why[PREFLIGHT_WHY_SIZE])
 {
@@ -279,14 +285,13 @@ enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct co
     const bool is_seen = strcmp(leader, p->leader) == 0 && status->is_leader;
     if (is_seen && p->term == 0) {
         p->term = status->term;
-        p->incarnation = rolling_incarnation(status);
         p->head = status->consensus_head.number;
     }
     if (leader[0] != '\0' && strcmp(leader, p->leader) != 0 && status->is_leader)
         return explain(ROLLING_BAD, ret_why, "it has lost leadership to %s", leader);
     if (is_seen && status->term != p->term)
         return explain(ROLLING_BAD, ret_why, "it had lost leadership meanwhile");
-    if (is_seen && rolling_incarnation(status) != p->incarnation)
+    if (is_seen && has_op_node_exited(p, status))
         return explain(ROLLING_BAD, ret_why, "its op-node has exited");
     const bool is_halted = status->halt.kind != HALT_NONE;
     const bool makes_progress = is_seen && has_progressed(p, status, ret_why);

@@ -92,8 +92,11 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
 struct rolling_grace {
     const char *leader, *not_restarted;
     uint64_t grace_ms, stall_ms;
+    /* The incarnation of the leader's op-node, read before the transfer. A faulty version may exit as soon as its
+     * sequencer starts, and its replacement may already run when the new leader is first polled. */
+    uint64_t incarnation;
     /* The following fields must start at zero. */
-    uint64_t term, incarnation, head;
+    uint64_t term, head;
     uint64_t last_block;  /* The last block of the grace period, which the `not_restarted` member must import. */
     uint64_t progress_ms; /* When the consensus head last advanced, or the leader was last healthy during a halt. */
 };

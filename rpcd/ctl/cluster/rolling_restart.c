@@ -184,24 +184,34 @@ static void transfer_back(const struct rolling *r, const char *name)
                 name);
 }
 
+static enum rolling_result poll_grace(const struct rolling *r, struct rolling_grace *grace, uint64_t begin_ms,
+                                      char ret_why[PREFLIGHT_WHY_SIZE])
+{
+    struct conductor_status *status = cluster_fetch_status(r->req);
+    const enum rolling_result result = rolling_check_grace(grace, status, clock_mono_ms() - begin_ms, ret_why);
+    ctl_status_free(status);
+    return result;
+}
+
+/* `before` is the new leader's own status. After a transfer, it is from before that transfer. */
 static bool run_grace_period(struct rolling *r, const struct rolling_step *step, const struct conductor_status *before)
 {
     const char *name = r->plan.members[step->member].name;
     struct rolling_grace grace = {.leader = name,
                                   .not_restarted = r->plan.members[step->not_restarted].name,
+                                  .incarnation = rolling_incarnation(before),
                                   .grace_ms = r->grace_ms,
                                   .stall_ms = STALL_MS};
-    enum rolling_result result = ROLLING_NOT_YET;
     char why[PREFLIGHT_WHY_SIZE] = "";
     const uint64_t begin_ms = clock_mono_ms();
+    /* The first poll records the term. It precedes the announcement, so that no later election goes unnoticed. */
+    enum rolling_result result = poll_grace(r, &grace, begin_ms, why);
     cluster_print_line(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
                        before->halt.kind != HALT_NONE ? "stay ready (the chain is halted)" : "commit blocks",
                        r->grace_ms / 1000);
     while (result == ROLLING_NOT_YET && is_interrupted == 0) {
         ctl_sleep_ms(CLUSTER_POLL_MS);
-        struct conductor_status *status = cluster_fetch_status(r->req);
-        result = rolling_check_grace(&grace, status, clock_mono_ms() - begin_ms, why);
-        ctl_status_free(status);
+        result = poll_grace(r, &grace, begin_ms, why);
     }
     if (result == ROLLING_GOOD)
         r->plan.verified = name;
@@ -212,21 +222,37 @@ static bool run_grace_period(struct rolling *r, const struct rolling_step *step,
     return result == ROLLING_GOOD;
 }
 
+/* A failed transfer does not end the rolling restart. Leadership may have moved meanwhile, so the caller chooses the
+ * next step afresh. */
+static bool transfer_and_verify(struct rolling *r, const struct rolling_step *step,
+                                const struct conductor_status *status)
+{
+    const char *name = r->plan.members[step->member].name;
+    struct conductor_status *before = ask_status(r, name);
+    bool should_continue = true;
+    if (!before->has_answered) {
+        fprintf(stderr, "conductorctl: %s does not answer, so leadership is not transferred to it\n", name);
+    } else if (is_interrupted == 0) {
+        cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, name);
+        if (transfer(stderr, r, status, name))
+            should_continue = run_grace_period(r, step, before);
+    }
+    ctl_status_free(before);
+    return should_continue;
+}
+
 static bool run_step(struct rolling *r, const struct rolling_step *step, const struct conductor_status *status)
 {
-    struct rolling_member *m = &r->plan.members[step->member];
     if (step->action == ROLLING_RESTART)
-        return restart(r, m);
+        return restart(r, &r->plan.members[step->member]);
     if (step->action == ROLLING_VERIFY)
         return run_grace_period(r, step, status);
     if (r->transfers++ == TRANSFERS_MAX) {
-        fprintf(stderr, "conductorctl: leadership keeps returning to %s\n", status->leader_id);
+        fprintf(stderr, "conductorctl: %s still leads after %d attempts to transfer leadership\n", status->leader_id,
+                TRANSFERS_MAX);
         return false;
     }
-    cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
-    /* After a successful transfer, check that the new leader commits blocks. After a failed one, return true so that
-     * the caller chooses the next step afresh, because leadership may have moved meanwhile. */
-    return !transfer(stderr, r, status, m->name) || run_grace_period(r, step, status);
+    return transfer_and_verify(r, step, status);
 }
 
 static void run_steps(struct rolling *r)

@@ -24,6 +24,7 @@ oc_add_unit_test(ctl_doctor_waits SOURCES ctl/doctor_waits_test.c LIBS oc_ctl oc
 oc_add_unit_test(ctl_command_line SOURCES ctl/command_line_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_command_help SOURCES ctl/command_help_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_cluster SOURCES ctl/cluster_test.c LIBS oc_ctl)
+oc_add_unit_test(ctl_rolling_plan SOURCES ctl/rolling_plan_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_restart_cases SOURCES ctl/restart_cases_test.c LIBS oc_ctl)
 target_compile_definitions(ctl_restart_cases PRIVATE CASES_PATH="${CMAKE_CURRENT_SOURCE_DIR}/ctl/restart_cases.txt")
 oc_add_unit_test(ctl_secret SOURCES ctl/secret_test.c LIBS oc_ctl)
