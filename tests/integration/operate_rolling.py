@@ -18,10 +18,10 @@ def pids(*nodes):
 
 
 @contextlib.contextmanager
-def in_grace_period(c, asked):
+def in_grace_period(c, asked, grace_s=60):
     """Yields the command and the new leader."""
-    with subprocess.Popen([c.bin_dir / "conductorctl", "--rpc", f"127.0.0.1:{asked.rpc_port}", *ROLL, "--grace=60"],
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+    command = [c.bin_dir / "conductorctl", "--rpc", f"127.0.0.1:{asked.rpc_port}", *ROLL, f"--grace={grace_s}"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         try:
             seen = []
             while not seen or "must commit blocks" not in seen[-1]:
@@ -55,7 +55,7 @@ def the_new_leader_fails(c):
     with in_grace_period(c, asked) as (process, heir):
         heir.kill_child("op-node")
         text = process.communicate(timeout=60)[0]
-    assert process.returncode == 1 and f"{heir.name} failed in the grace period" in text, text
+    assert process.returncode == 1 and f"{heir.name} failed in the grace period: its op-node has exited" in text, text
     assert f"left to restart: {lead.name}\n" in text and c.wait_sequencer() is lead and pids(lead) == before, text
 
 
@@ -79,6 +79,16 @@ def the_new_op_node_exits_between_two_polls(c):
     assert f"left to restart: {lead.name}\n" in text and c.wait_sequencer() is lead and pids(lead) == before, text
 
 
+def the_untouched_op_node_exits(c):
+    """It comes back with the new version, so no old op-node is left to judge the new leader's blocks."""
+    lead, asked, _ = roles(c)
+    with in_grace_period(c, asked, grace_s=3) as (process, heir):
+        lead.kill_child("op-node")
+        text = process.communicate(timeout=60)[0]
+    assert process.returncode == 1 and f"grace period: the op-node of {lead.name} has exited" in text, text
+    assert f"left to restart: {lead.name}\n" in text, text
+
+
 def the_untouched_op_node_refuses_the_blocks(c):
     lead, asked, _ = roles(c)
     before = pids(lead)
@@ -97,7 +107,7 @@ def interrupted(c):
     with in_grace_period(c, asked) as (process, heir):
         process.send_signal(signal.SIGINT)
         text = process.communicate(timeout=20)[0]
-    assert process.returncode == 1 and "interrupted" in text, text
+    assert process.returncode == 1 and "interrupted" in text and f"conductorctl transfer {lead.name}," in text, text
     assert f"restarted: {asked.name}, {third.name}\nleft to restart: {lead.name}\n" in text, text
     assert roles(c)[0] is heir and pids(lead) == before and heir.status()["drained"] == []
     c.wait_blocks(2, 20)
@@ -145,7 +155,8 @@ def halted_and_one_down(c):
 def rolling(bin_dir):
     with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails,
-                     the_new_op_node_exits_between_two_polls, the_untouched_op_node_refuses_the_blocks):
+                     the_new_op_node_exits_between_two_polls, the_untouched_op_node_exits,
+                     the_untouched_op_node_refuses_the_blocks):
             begin = time.monotonic()
             step(c)
             print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)

@@ -63,6 +63,7 @@ void rolling_classify(struct rolling_member *m, const struct conductor_status *o
     const struct status_process *op_node = own->op_node;
 
     m->state = ROLLING_SKIPPED;
+    m->incarnation = rolling_incarnation(own);
     if (is_witness(own)) {
         m->state = ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "a witness has no op-node");
@@ -93,6 +94,13 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
     if (!own->node_head.is_known || own->node_head.number + ROLLING_LAG_MAX_BLOCKS < head)
         return explain(ROLLING_NOT_YET, ret_why, "its op-node is not at the head yet");
     return ROLLING_GOOD;
+}
+
+bool rolling_has_exited(const struct rolling_member *m, const struct conductor_status *own)
+{
+    if ((m->state != ROLLING_PENDING && m->state != ROLLING_DONE) || own->op_node == NULL)
+        return false;
+    return own->op_node->state != LIFE_RUNNING || rolling_incarnation(own) != m->incarnation;
 }
 
 /* ---- the next step ---- */
@@ -223,7 +231,8 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
     const bool is_leader = strcmp(name, leader) == 0;
     const bool lacks_transfer_target = is_leader && target == plan->count;
     if (!status->is_leader) {
-        snprintf(step.why, sizeof step.why, "no leader is reachable");
+        snprintf(step.why, sizeof step.why, "%s",
+                 status->has_answered ? "no leader is reachable" : "the conductor at --rpc does not answer");
         return step;
     }
     if (is_halted_by_pausing(status)) {
@@ -260,7 +269,8 @@ static enum rolling_result check_not_restarted(const struct rolling_grace *p, co
         return ROLLING_GOOD;
     if (now_ms < p->grace_ms + p->stall_ms)
         return ROLLING_NOT_YET;
-    return explain(ROLLING_BAD, why, "%s, whose op-node was not restarted, does not follow it", p->not_restarted);
+    return explain(ROLLING_BAD, why, "%s, whose op-node was not restarted, %s", p->not_restarted,
+                   member->is_reachable ? "does not follow it" : "is unreachable and cannot confirm its blocks");
 }
 
 /* Returns whether the new leader has committed another block. During a halt, being healthy counts as progress. */
@@ -272,38 +282,32 @@ static bool has_progressed(const struct rolling_grace *p, const struct conductor
     return status->consensus_head.number > p->head;
 }
 
-static bool has_op_node_exited(const struct rolling_grace *p, const struct conductor_status *status)
-{
-    const bool is_down = status->op_node != NULL && status->op_node->state != LIFE_RUNNING;
-    return is_down || rolling_incarnation(status) != p->incarnation;
-}
-
 enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct conductor_status *status, uint64_t now_ms,
                                         char ret_why[PREFLIGHT_WHY_SIZE])
 {
     const char *leader = status->leader_id;
-    const bool is_seen = strcmp(leader, p->leader) == 0 && status->is_leader;
+    const bool is_seen = strcmp(leader, p->leader->name) == 0 && status->is_leader;
     if (is_seen && p->term == 0) {
         p->term = status->term;
         p->head = status->consensus_head.number;
     }
-    if (leader[0] != '\0' && strcmp(leader, p->leader) != 0 && status->is_leader)
+    if (leader[0] != '\0' && strcmp(leader, p->leader->name) != 0 && status->is_leader)
         return explain(ROLLING_BAD, ret_why, "it has lost leadership to %s", leader);
     if (is_seen && status->term != p->term)
         return explain(ROLLING_BAD, ret_why, "it had lost leadership meanwhile");
-    if (is_seen && has_op_node_exited(p, status))
+    if (is_seen && rolling_has_exited(p->leader, status))
         return explain(ROLLING_BAD, ret_why, "its op-node has exited");
     const bool is_halted = status->halt.kind != HALT_NONE;
     const bool makes_progress = is_seen && has_progressed(p, status, ret_why);
+    const bool is_last_block_fixed = p->last_block != 0 && now_ms >= p->grace_ms;
     if (makes_progress) {
+        if (status->consensus_head.number > p->head && !is_last_block_fixed)
+            p->last_block = status->consensus_head.number;
         p->head = status->consensus_head.number;
         p->progress_ms = now_ms;
     }
-    const bool is_last_block_fixed = p->last_block != 0 && now_ms >= p->grace_ms;
-    if (makes_progress && !is_halted && !is_last_block_fixed)
-        p->last_block = p->head;
-    const enum rolling_result follower =
-        is_seen && !is_halted ? check_not_restarted(p, status, now_ms, ret_why) : ROLLING_GOOD;
+    /* This applies during a halt too, because the leader may have built invalid blocks before the halt. */
+    const enum rolling_result follower = is_seen ? check_not_restarted(p, status, now_ms, ret_why) : ROLLING_GOOD;
     if (follower == ROLLING_BAD)
         return ROLLING_BAD;
     if (follower == ROLLING_GOOD && makes_progress && now_ms >= p->grace_ms)

@@ -7,7 +7,8 @@
  *    hold-down. Each must be healthy and at the consensus head again before the next one restarts.
  * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
  * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
- *    restarted must import them. Otherwise leadership is transferred back, and the rolling restart ends.
+ *    restarted must import them. No op-node may have exited unasked since the rolling restart last found it healthy.
+ *    Otherwise leadership is transferred back, and the rolling restart ends.
  * 4. The former leader restarts.
  *
  * Each step is chosen from a fresh status, because a failover can move leadership at any time. If it has already moved
@@ -40,6 +41,9 @@ struct rolling_member {
     enum rolling_state state;
     /* When the rolling restart began, the member was ready, or in a hold-down that its restart will end. */
     bool is_ready;
+    /* The incarnation of the member's op-node when the rolling restart began, or when it was ready after its restart.
+     */
+    uint64_t incarnation;
     char why[PREFLIGHT_WHY_SIZE]; /* The explanation for ROLLING_SKIPPED and ROLLING_UNMANAGED. */
 };
 
@@ -86,15 +90,17 @@ uint64_t rolling_incarnation(const struct conductor_status *own);
  * the reason. */
 enum rolling_result rolling_check_restarted(const struct conductor_status *own, uint64_t incarnation,
                                             char ret_why[PREFLIGHT_WHY_SIZE]);
+/* Returns whether `own` shows that the member's op-node has exited unasked. A restarted op-node that exits suggests a
+ * faulty version. One that exits before its restart comes back with the new version, so its acceptance of the new
+ * leader's blocks proves nothing. */
+bool rolling_has_exited(const struct rolling_member *m, const struct conductor_status *own);
 
 /* The state of the grace period, in which a new leader with a restarted op-node must prove that it builds valid
  * blocks. */
 struct rolling_grace {
-    const char *leader, *not_restarted;
+    const struct rolling_member *leader;
+    const char *not_restarted;
     uint64_t grace_ms, stall_ms;
-    /* The incarnation of the leader's op-node, read before the transfer. A faulty version may exit as soon as its
-     * sequencer starts, and its replacement may already run when the new leader is first polled. */
-    uint64_t incarnation;
     /* The following fields must start at zero. */
     uint64_t term, head;
     uint64_t last_block;  /* The last block of the grace period, which the `not_restarted` member must import. */

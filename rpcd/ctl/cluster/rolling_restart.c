@@ -67,6 +67,19 @@ static struct conductor_status *ask_status(const struct rolling *r, const char *
     return own;
 }
 
+/* Asks again for a moment if the member does not answer, because its rpcd may be restarting. */
+static struct conductor_status *await_status(const struct rolling *r, const char *name)
+{
+    const uint64_t end_ms = clock_mono_ms() + CLUSTER_SETTLE_MS;
+    struct conductor_status *own = ask_status(r, name);
+    while (!own->has_answered && clock_mono_ms() < end_ms) {
+        ctl_status_free(own);
+        ctl_sleep_ms(CLUSTER_POLL_MS);
+        own = ask_status(r, name);
+    }
+    return own;
+}
+
 static bool send_command(FILE *err, const struct rolling *r, const char *name, const char *method, const char *params)
 {
     const struct ctl_request targeted = request_for_member(r, name);
@@ -88,14 +101,16 @@ static void print_wait_reason(const struct rolling *r, const char *name, const c
 
 /* ---- steps (each returns whether the rolling restart continues) ---- */
 
-static bool wait_until_ready_again(const struct rolling *r, const char *name, uint64_t incarnation)
+static bool wait_until_ready_again(const struct rolling *r, struct rolling_member *m, uint64_t incarnation)
 {
+    const char *name = m->name;
     const uint64_t begin_ms = clock_mono_ms();
     char why[PREFLIGHT_WHY_SIZE] = "", last_printed[PREFLIGHT_WHY_SIZE] = "";
     while (is_interrupted == 0) {
         struct conductor_status *own = ask_status(r, name);
         const enum rolling_result result = rolling_check_restarted(own, incarnation, why);
         const uint64_t waited_ms = clock_mono_ms() - begin_ms;
+        m->incarnation = rolling_incarnation(own);
         ctl_status_free(own);
         if (result == ROLLING_GOOD) {
             cluster_print_line(r->req, "%s: ready again after %.1f s", name, (double)waited_ms / 1e3);
@@ -114,7 +129,7 @@ static bool wait_until_ready_again(const struct rolling *r, const char *name, ui
 
 static bool restart(struct rolling *r, struct rolling_member *m)
 {
-    struct conductor_status *own = ask_status(r, m->name);
+    struct conductor_status *own = await_status(r, m->name);
     const uint64_t incarnation = rolling_incarnation(own);
     const bool runs = own->op_node != NULL && own->op_node->state == LIFE_RUNNING;
     const char *why = !own->has_answered ? "it does not answer" : "its op-node does not run";
@@ -130,7 +145,7 @@ static bool restart(struct rolling *r, struct rolling_member *m)
     if (!send_command(stderr, r, m->name, "conductor_restartNode", "[]"))
         return false;
     m->state = ROLLING_BEGUN;
-    if (!wait_until_ready_again(r, m->name, incarnation))
+    if (!wait_until_ready_again(r, m, incarnation))
         return false;
     m->state = ROLLING_DONE;
     return true;
@@ -176,7 +191,7 @@ static void transfer_back(const struct rolling *r, const char *name)
             break;
     }
     if (is_back)
-        cluster_print_line(r->req, "%s leads again; its op-node was not restarted", name);
+        cluster_print_line(r->req, "%s leads again", name);
     else
         fprintf(stderr,
                 "conductorctl: leadership was not transferred back. When that node is ready, run: conductorctl "
@@ -193,13 +208,30 @@ static enum rolling_result poll_grace(const struct rolling *r, struct rolling_gr
     return result;
 }
 
-/* `before` is the new leader's own status. After a transfer, it is from before that transfer. */
+/* Asks all members whether an op-node has exited. If so, returns true and says which in ret_why. An exit of the new
+ * leader's op-node takes precedence. */
+static bool find_exit(struct rolling *r, const struct rolling_member *leader, char ret_why[PREFLIGHT_WHY_SIZE])
+{
+    const struct rolling_member *exited = NULL;
+    survey_ask_all(&r->survey, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
+    for (unsigned i = 0; i < r->plan.count; i++) {
+        struct conductor_status *own = survey_decode_status(&r->survey, i);
+        if (exited != leader && rolling_has_exited(&r->plan.members[i], own))
+            exited = &r->plan.members[i];
+        ctl_status_free(own);
+    }
+    if (exited == leader)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "its op-node has exited");
+    else if (exited != NULL)
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "the op-node of %.128s has exited", exited->name);
+    return exited != NULL;
+}
+
 static bool run_grace_period(struct rolling *r, const struct rolling_step *step, const struct conductor_status *before)
 {
     const char *name = r->plan.members[step->member].name;
-    struct rolling_grace grace = {.leader = name,
+    struct rolling_grace grace = {.leader = &r->plan.members[step->member],
                                   .not_restarted = r->plan.members[step->not_restarted].name,
-                                  .incarnation = rolling_incarnation(before),
                                   .grace_ms = r->grace_ms,
                                   .stall_ms = STALL_MS};
     char why[PREFLIGHT_WHY_SIZE] = "";
@@ -209,10 +241,20 @@ static bool run_grace_period(struct rolling *r, const struct rolling_step *step,
     cluster_print_line(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
                        before->halt.kind != HALT_NONE ? "stay ready (the chain is halted)" : "commit blocks",
                        r->grace_ms / 1000);
+    if (grace.leader->state != ROLLING_DONE)
+        cluster_print_line(r->req, "%s: its op-node was not restarted, so this does not test a new version", name);
     while (result == ROLLING_NOT_YET && is_interrupted == 0) {
         ctl_sleep_ms(CLUSTER_POLL_MS);
         result = poll_grace(r, &grace, begin_ms, why);
     }
+    /* After a failure, an exit is the more useful explanation: it is the usual cause of a lost leadership. */
+    if (result != ROLLING_NOT_YET && find_exit(r, grace.leader, why))
+        result = ROLLING_BAD;
+    if (result == ROLLING_NOT_YET)
+        fprintf(stderr,
+                "conductorctl: %s has not finished its grace period. Before you run this command again, run "
+                "conductorctl transfer %s, so that the op-node of %s is restarted last\n",
+                name, grace.not_restarted, grace.not_restarted);
     if (result == ROLLING_GOOD)
         r->plan.verified = name;
     if (result == ROLLING_BAD) {
@@ -222,29 +264,11 @@ static bool run_grace_period(struct rolling *r, const struct rolling_step *step,
     return result == ROLLING_GOOD;
 }
 
-/* A failed transfer does not end the rolling restart. Leadership may have moved meanwhile, so the caller chooses the
- * next step afresh. */
-static bool transfer_and_verify(struct rolling *r, const struct rolling_step *step,
-                                const struct conductor_status *status)
-{
-    const char *name = r->plan.members[step->member].name;
-    struct conductor_status *before = ask_status(r, name);
-    bool should_continue = true;
-    if (!before->has_answered) {
-        fprintf(stderr, "conductorctl: %s does not answer, so leadership is not transferred to it\n", name);
-    } else if (is_interrupted == 0) {
-        cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, name);
-        if (transfer(stderr, r, status, name))
-            should_continue = run_grace_period(r, step, before);
-    }
-    ctl_status_free(before);
-    return should_continue;
-}
-
 static bool run_step(struct rolling *r, const struct rolling_step *step, const struct conductor_status *status)
 {
+    struct rolling_member *m = &r->plan.members[step->member];
     if (step->action == ROLLING_RESTART)
-        return restart(r, &r->plan.members[step->member]);
+        return restart(r, m);
     if (step->action == ROLLING_VERIFY)
         return run_grace_period(r, step, status);
     if (r->transfers++ == TRANSFERS_MAX) {
@@ -252,7 +276,14 @@ static bool run_step(struct rolling *r, const struct rolling_step *step, const s
                 TRANSFERS_MAX);
         return false;
     }
-    return transfer_and_verify(r, step, status);
+    cluster_print_line(r->req, "%s: transferring leadership to %s", status->leader_id, m->name);
+    if (transfer(stderr, r, status, m->name))
+        return run_grace_period(r, step, status);
+    /* The call also fails if its answer is lost, or if another transfer is under way. Leadership may thus be about to
+     * move, so the caller chooses the next step afresh. */
+    cluster_print_line(r->req, "%s: checking which node leads now", status->leader_id);
+    ctl_status_free(cluster_wait(r->req, leads, m->name, CLUSTER_SETTLE_MS));
+    return true;
 }
 
 static void run_steps(struct rolling *r)
@@ -386,7 +417,7 @@ int ctl_rolling_restart(const struct ctl_request *req)
         catch_signals();
         run_steps(&r);
         if (is_interrupted != 0)
-            fprintf(stderr, "conductorctl: interrupted. Nothing has to be undone, and leadership stays where it is\n");
+            fprintf(stderr, "conductorctl: interrupted. Leadership stays where it is\n");
         print_summary(&r);
         if (count_state(&r, ROLLING_DONE) + count_state(&r, ROLLING_UNMANAGED) < r.plan.count)
             code = CTL_REFUSED;

@@ -160,8 +160,9 @@ static void the_next_step(void **state)
 #define NOT_RESTARTED(reason, head)                                                                                    \
     "'servers':[" SERVER("a", "", "10", "'ready_reason':'" reason "','unsafe_head':{'number':" head "}") "],"
 
+static const struct rolling_member canary = {.name = "b", .state = ROLLING_DONE, .incarnation = 2};
 static const struct rolling_grace new_grace = {
-    .leader = "b", .not_restarted = "a", .grace_ms = 5000, .stall_ms = 8000, .incarnation = 2};
+    .leader = &canary, .not_restarted = "a", .grace_ms = 5000, .stall_ms = 8000};
 
 static void an_op_node_exits_before_the_first_poll(void **state)
 {
@@ -199,6 +200,12 @@ static void the_grace_period(void **state)
          "a, whose op-node was not restarted, does not follow"},
         {AT("71", NOT_RESTARTED("refuses_block", "70")), 10, ROLLING_BAD, "refuses a block"},
         {AT("70", NOT_RESTARTED("ready", "60") "'halt':{},"), 5000, ROLLING_GOOD, NULL},
+        /* A halt does not excuse the blocks that were built before it. */
+        {AT("71", NOT_RESTARTED("ready", "71") "'halt':{},"), 5000, ROLLING_GOOD, NULL},
+        {AT("71", NOT_RESTARTED("ready", "70") "'halt':{},"), 5000, ROLLING_NOT_YET, NULL},
+        {AT("71", NOT_RESTARTED("ready", "70") "'halt':{},"), 13000, ROLLING_BAD, "does not follow"},
+        {AT("71", NOT_RESTARTED("refuses_block", "70") "'halt':{},"), 10, ROLLING_BAD, "refuses a block"},
+        {AT("71", "'servers':[" SILENT("a") "],"), 13000, ROLLING_BAD, "is unreachable"},
         {NULL, 5000, ROLLING_NOT_YET, NULL},
         {NULL, 8000, ROLLING_BAD, "no block"},
     };
