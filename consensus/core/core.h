@@ -89,7 +89,7 @@ int core_propose_orders(struct core *core, const struct orders *orders, uint64_t
 void core_send_supervisor(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);
 void core_send_rpcd(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);
 /* Replies to an operator's request with MSG_MEMBER_RESULT. If `text` is NULL or empty, a failure gets the error code's
- * standard text. */
+ * standard text. A success is published on the shared page first. */
 void core_reply(struct core *core, uint64_t request_id, int rc, const char *text);
 /* Rewrites this worker's shared page now, for a change that must be visible before the next message is sent. */
 void core_publish_page(struct core *core);

@@ -12,5 +12,8 @@ void core_reply(struct core *core, uint64_t request_id, int rc, const char *text
     else if (text == NULL || *text == '\0')
         text = err_text(rc);
     snprintf(result.text, sizeof result.text, "%s", text);
+    /* The caller may request the status next, which rpcd reads from the shared page, and must see the change. */
+    if (rc == 0)
+        core_publish_page(core);
     core_send_rpcd(core, MSG_MEMBER_RESULT, request_id, &result, -1);
 }

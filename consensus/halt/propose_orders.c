@@ -133,7 +133,6 @@ static void finish(struct core *core, struct log_wait *w, int rc)
         core_reply(core, w->request_id, OC_EUNCONFIRMED, "no quorum has confirmed the request. " UNCONFIRMED_TEXT);
         return;
     }
-    core_publish_page(core); /* The caller may request the status next, and must see the change. */
     core_reply(core, w->request_id, 0, NULL);
 }
 

@@ -153,6 +153,11 @@ static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const 
     memcpy(&f.answer, body, sizeof f.answer);
 }
 
+static void ignore_page(void *ctx)
+{
+    (void)ctx;
+}
+
 /* ---- the tests ---- */
 
 static int setup(void **state)
@@ -160,7 +165,7 @@ static int setup(void **state)
     (void)state;
     memset(&f, 0, sizeof f);
     f.node.core.raft_id = SELF;
-    f.node.core.io.send_rpcd = send_rpcd;
+    f.node.core.io = (struct core_io){.send_rpcd = send_rpcd, .publish_page = ignore_page};
     f.node.member_changes.last_blocks = &f.node.last_blocks;
     f.term = 7;
     f.late_ms = 10000;
