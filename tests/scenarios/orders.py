@@ -365,7 +365,11 @@ def a_halt_by_pauses_that_the_leader_has_not_seen(s):
         lead = s.c.wait_sequencer(30)
         for n in s.c.nodes:
             n.call("conductor_pause")
-        s.wait_moving(1)
+        # The leader's record of the pauses must be committed before a quorum restarts. One more block does not show
+        # that, because blocks follow each other at once after the previous halt.
+        for n in s.c.nodes:
+            s.wait_seen(n, "paused", timeout=2)
+        s.wait_moving(2)
         lead.node_call("admin_stopSequencer")
         since_ms = wall_ms()
         fault(lead)
