@@ -46,6 +46,9 @@ def expect_stall(s, since_ms, name, text, tolerance_ms=TOLERANCE_MS):
     s.c.wait_sequencer()
     s.wait_moving(3)
     gap_ms = s.c.check_journals("--between", since_ms, wall_ms())["longest_gap_ms"]
+    # The blocks after a stall come within milliseconds, possibly before the supervisor has looked at the head.
+    cl.wait_for(lambda: any(e["subject"] == "ended" for e in timeline(s.c.wait_sequencer(), "stall", since_ms)), 5,
+                "the end of the stall in the timeline")
     stalls = timeline(s.c.wait_sequencer(), "stall", since_ms)
     print(*(f"  {e['node']}: {e['what']}" for e in stalls), f"  measured: {gap_ms:.0f} ms", sep="\n")
     stall = max(stalls, key=lambda e: e["duration_us"])
