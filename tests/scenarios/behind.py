@@ -80,14 +80,14 @@ def new_leader_60_blocks_behind(s):
 def behind_by_more_than_the_window(s):
     """The new leader's op-node lacks blocks that the conductors no longer keep: at level 2, they have only the window.
     Its node cannot sequence, says so, and gives leadership back at once."""
-    lead = s.c.wait_sequencer()
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
     target, third = s.others(lead)
     s.fall_behind(target, 70)
     s.wait_reason(target, "lagging")
     s.cost("an operator transfers to it all the same", lambda: s.transfer(lead, target),
            lambda: s.c.wait_sequencer(20, not_this=target), 8)
     assert s.c.leader() in (lead, third)
-    assert not target.sequencing() and s.count(target, "sequencer_started") == 0
+    assert not target.sequencing() and s.count(target, "sequencer_started", since_ms) == 0
     # A leader that dies leaves the choice to the election: the one behind must not keep what it cannot use.
     lead = s.c.wait_sequencer()
     s.cost("the leader dies, one of the two left is far behind", lead.kill_tree,
@@ -106,13 +106,13 @@ def behind_by_more_than_the_window(s):
 def duplicate_payload_trap(s):
     """op-node confirms the payloads it is given but never adopts them ("cannot add duplicate payload"), which once
     stopped a testnet for an hour. Here the conductor notices, and a node that can sequence leads."""
-    lead = s.c.wait_sequencer()
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
     target = s.others(lead)[0]
     s.switch(target, ignore_posted=1)
     s.fall_behind(target, 3)
     s.cost("handover to a node that drops what it is posted", lambda: s.transfer(lead, target),
            lambda: s.c.wait_sequencer(25, not_this=target), 12)
-    assert s.count(target, "sequencer_started") == 0, "it started without the consensus head"
+    assert s.count(target, "sequencer_started", since_ms) == 0, "it started without the consensus head"
     s.leads_for(s.c.leader(), 2)
 
 

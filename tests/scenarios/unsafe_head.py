@@ -95,13 +95,13 @@ def step_back_without_reason(s):
 def another_block_at_the_same_height(s):
     """The new leader's execution client has another block at the height of the consensus head. Its sequencer does not
     start on it."""
-    lead = s.c.wait_sequencer()
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
     target = s.others(lead)[0]
     s.cut_gossip(target)
     s.switch(target, fork=1)
     s.cost("handover to a node on a fork", lambda: s.transfer(lead, target),
            lambda: s.c.wait_sequencer(25, not_this=target), 12)
-    assert s.count(target, "sequencer_started") == 0
+    assert s.count(target, "sequencer_started", since_ms) == 0
     s.switch(target, rewind=1)
     s.join_gossip(target)
     s.wait_caught_up(target)
