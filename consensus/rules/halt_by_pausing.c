@@ -60,10 +60,21 @@ static unsigned find_unpaused(const struct pause_input *in, const struct pause_h
     return in->count;
 }
 
+static bool is_any_voter_resumed(const struct pause_input *in)
+{
+    for (const struct pause_report *m = in->members; m < in->members + in->count; m++)
+        if (m->is_voter && m->is_recent && m->pause_state == PAUSE_STATE_RESUMED)
+            return true;
+    return false;
+}
+
 static struct halt_decision decide_without_halt(const struct pause_input *in, const struct pause_history *history,
                                                 unsigned paused)
 {
-    if (in->saw_both_steps)
+    /* The supervisor withdraws its report of both steps when a voter is resumed, but it learns of that later than
+     * consensus does. Suppose that a voter is resumed right after the sequencer has stopped, which ends the halt. The
+     * outdated report would begin a second halt, and that resume would not end it. */
+    if (in->saw_both_steps && !is_any_voter_resumed(in))
         return (struct halt_decision){.verb = ORDER_VERB_HALT_BY_PAUSING};
     if (find_unpaused(in, history) < in->count)
         return NO_CHANGE;

@@ -89,6 +89,21 @@ static void test_a_member_is_missed_only_after_the_stop(void **state)
     assert_int_equal(halt_by_pausing_decide(&missed, &none, &memory).verb, ORDER_VERB_PREPARE_HALT);
 }
 
+/* The leader's supervisor has seen both steps. Consensus learns of a resume before the supervisor does. */
+static void test_an_outdated_report_does_not_undo_a_resume(void **state)
+{
+    struct pause_input c = describe("ppp", false);
+    const struct halt none = {0}, paused = {.kind = HALT_PAUSED, .serial = SERIAL};
+    struct pause_history memory = {0};
+    (void)state;
+    c.saw_both_steps = true;
+    assert_int_equal(halt_by_pausing_decide(&c, &none, &memory).verb, ORDER_VERB_HALT_BY_PAUSING);
+    c = describe("ppl", false);
+    c.saw_both_steps = true;
+    assert_int_equal(halt_by_pausing_decide(&c, &paused, &memory).verb, ORDER_VERB_END_HALT);
+    assert_int_equal(halt_by_pausing_decide(&c, &none, &memory).verb, ORDER_VERB_NOOP);
+}
+
 /* Member 1 follows in term 1, and leads later. Member 3 is silent by then. */
 static void test_a_new_leader_knows_who_sequenced_last(void **state)
 {
@@ -210,6 +225,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_table),
+        cmocka_unit_test(test_an_outdated_report_does_not_undo_a_resume),
         cmocka_unit_test(test_leadership_passes_through_a_paused_member),
         cmocka_unit_test(test_an_unpaused_voter_cancels_only_a_prepared_halt),
         cmocka_unit_test(test_a_rewind_does_not_delay_the_cancellation),
