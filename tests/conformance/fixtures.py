@@ -130,12 +130,15 @@ def lone_conductor(bin_dir, extra=(), bootstrap=True, leads=True, prepare=None, 
 def take_blocks(nodes):
     """A new cluster takes its first block only of an operator who has resumed it, or of a sequencer that was started in
     it. Paused again, it leaves op-node alone."""
-    def others_are_paused(n):
-        return all((s["record"] or {}).get("paused") for s in n.status()["servers"] if s["id"] != n.name)
+    def others_are_paused(n, since_ms):
+        records = [s["record"] for s in n.status()["servers"] if s["id"] != n.name]
+        return all(r and r["paused"] and r["wall_ms"] > since_ms for r in records)
 
     for n in reversed(nodes):  # the leader last: once it knows that the others are paused, it keeps leading
         if n is nodes[0]:
-            assert wait_true(lambda: others_are_paused(nodes[0])), nodes[0].status()
+            # An older report may show the pause from before the resume.
+            now_ms = time.time() * 1000
+            assert wait_true(lambda: others_are_paused(nodes[0], now_ms)), nodes[0].status()
         n.call("conductor_resume")
         n.call("conductor_pause")
     nodes[0].fake.active = True
