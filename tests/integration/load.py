@@ -3,12 +3,17 @@
 import sys
 import time
 
-from support import run_cases, running_cluster, wall_ms
+from support import LONG_ELECTION_TIMEOUT, run_cases, running_cluster, wall_ms
+
+# The test of large payloads is about size, not speed. On a busy machine, a commit can take over a second. The block
+# would then reach the log but no op-node, and without --engine.rpc it is too large to replay.
+PATIENT = {"flags": [LONG_ELECTION_TIMEOUT, "--rpc.commit-timeout=10s", "--failover.min-deadline=10s"],
+           "sim_extra": ["--conductor.rpc-timeout-ms=10000"]}
 
 
 def big_payloads(bin_dir):
     for size in (2_000_000, 5_000_000):
-        with running_cluster(bin_dir, payload_bytes=size) as c:
+        with running_cluster(bin_dir, payload_bytes=size, **PATIENT) as c:
             lead = c.wait_sequencer()
             c.wait_blocks(5, 30)
             print(f"payload of {size} bytes: last commit took {lead.status()['last_commit_us'] / 1000:.1f} ms")
