@@ -12,7 +12,7 @@ import threading
 import types
 import urllib.request
 
-from support import USUAL_DEADLINE, cl, run_cases, show_logs
+from support import LONG_ELECTION_TIMEOUT, USUAL_DEADLINE, cl, run_cases, show_logs
 import certificates
 import web_socket as ws
 
@@ -64,7 +64,7 @@ class Front:
 def unstarted_cluster(bin_dir, nodes):
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as name, \
             cl.Cluster(name, nodes=nodes, bin_dir=bin_dir, block_time_ms=250, payload_bytes=1000,
-                       flags=[USUAL_DEADLINE]) as c:
+                       flags=[USUAL_DEADLINE, LONG_ELECTION_TIMEOUT]) as c:
         c.dir.chmod(0o755)  # workers may have users of their own
         try:
             yield c
