@@ -1,5 +1,5 @@
 # What earlier releases stored and offered. `run` is a command of its own, because it builds those releases.
-foreach(name stored surface commands)
+foreach(name stored stored_shadow surface commands)
   add_test(NAME upgrade.${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(upgrade.${name} PROPERTIES TIMEOUT 300 COST 40 PROCESSORS 2
                        ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

@@ -19,6 +19,7 @@ RELEASES = [
     Release(name="0.1.0", commit="ce5626a", level=2, shares_cluster=True),
     Release(name="0.2.0", commit="dec5e6c", level=4, shares_cluster=True),
     Release(name="0.3.0", commit="4b93008", level=5, shares_cluster=True),
+    Release(name="0.4.0", commit="08ea346", level=6, shares_cluster=True),
 ]
 
 

@@ -45,6 +45,14 @@ def unpacked(archive):
     return directory
 
 
+def pack(archive, directory, names):
+    # Holes for the zeros, so that the test need not write them.
+    subprocess.run(["find", *names, "-type", "f", "-exec", "fallocate", "--dig-holes", "{}", ";"], cwd=directory,
+                   check=True)
+    subprocess.run(["tar", "-cJf", archive, "--sparse", "--owner=0", "--group=0", "--numeric-owner", *names],
+                   cwd=directory, check=True)
+
+
 def unpack(archive, directory):
     subprocess.run(["tar", "-xJf", archive, "--no-same-owner", "-C", directory], check=True)
 
@@ -139,11 +147,7 @@ def record(release, old_bin, bin_dir):
         if "\n  backup " in run(old_bin / "conductorctl", "--help").stdout:
             assert run(old_bin / "conductorctl", "backup", storage(c.nodes[0]), c.dir / "backup").returncode == 0
             names.append("backup")
-        # Holes for the zeros, so that the test need not write them.
-        subprocess.run(["find", *names, "-type", "f", "-exec", "fallocate", "--dig-holes", "{}", ";"], cwd=c.dir,
-                       check=True)
-        subprocess.run(["tar", "-cJf", archive_of(release), "--sparse", "--owner=0", "--group=0",
-                        "--numeric-owner", *names], cwd=c.dir, check=True)
+        pack(archive_of(release), c.dir, names)
 
 
 def start(*nodes):
