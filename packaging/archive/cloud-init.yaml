@@ -15,7 +15,7 @@ write_files:
       ID=seq-1
       MEMBERS=seq-1=10.0.0.1:50050,seq-2=10.0.0.2:50050,seq-3=10.0.0.3:50050
       KEYS=/root/setup/keys
-      NODE_COMMAND=/usr/local/bin/op-node --sequencer.enabled --rpc.enable-admin \
+      NODE_COMMAND=/usr/local/bin/op-node --sequencer.enabled --rpc.enable-admin --rpc.addr=127.0.0.1 \
           MORE-FLAGS
       OP_NODE_P2P_SEQUENCER_KEY=SEQUENCER-KEY
       SET=metrics.enabled=true

@@ -219,7 +219,7 @@ wait_for_node() {
     fi
     if [ $is_new -eq 1 ] && [ -z "$NODE_COMMAND" ] && [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RAFT_WITNESS)" != true ]; then
         say "$ID runs. op-node takes part when it is started like this (sudo conductorctl token node prints TOKEN):"
-        say "    OP_NODE_CONDUCTOR_RPC=http://any:TOKEN@127.0.0.1:$RPC_PORT op-node --sequencer.enabled --sequencer.stopped --rpc.enable-admin --conductor.enabled ..."
+        say "    OP_NODE_CONDUCTOR_RPC=http://any:TOKEN@127.0.0.1:$RPC_PORT op-node --sequencer.enabled --sequencer.stopped --rpc.enable-admin --rpc.addr=127.0.0.1 --conductor.enabled ..."
         look
         return
     fi

@@ -5,6 +5,7 @@
 * systemd-sysusers can make the users;
 * groff reads the man pages and bash the completions without a warning;
 * packaging/install refuses wrong answers before it does anything, and understands addresses in all their forms;
+* every example that enables op-node's admin API binds it to loopback;
 * the container image gets every test header that it needs to build;
 * op-conductor has an option for every environment variable that packaging/install and the containers set.
 """
@@ -145,8 +146,29 @@ def check_image(errors):
                 errors.append(f".dockerignore leaves out {header}, which {source.relative_to(ROOT)} includes")
 
 
+def check_admin_api(errors):
+    """Every client listens on all addresses by default, and its admin API asks for no token."""
+    examples = {}
+    for path in (ROOT / "README.md", *(ROOT / "docs").rglob("*.md"), *PACKAGING.rglob("*")):
+        if not path.is_file() or path.parent.name in ("completion", "templates", "__pycache__"):
+            continue
+        text, name = path.read_text(encoding="utf-8", errors="replace"), path.relative_to(ROOT)
+        # The chart enables the API with a variable, and takes the address from the container's arguments.
+        if "_NODE_RPC_ENABLE_ADMIN" in text or path.match("helm/example*.yaml"):
+            examples[str(name)] = text
+        for line in re.sub(r"\\\n", " ", text).splitlines():
+            # The conductor has an ignored flag of the same name, with a row of its own in the reference.
+            if "--rpc.enable-admin" in line and not line.startswith("| `--rpc.enable-admin` |"):
+                examples[f"{name}: {line.strip()}"] = line
+    if len(examples) < 10:
+        errors.append(f"only {sorted(examples)} enable the admin API, so this test looks in the wrong place")
+    errors.extend(f"the admin API needs --rpc.addr=127.0.0.1 in {where}" for where, text in examples.items()
+                  if "--rpc.addr=127.0.0.1" not in text)
+
+
 def main():
     errors = []
+    check_admin_api(errors)
     check_image(errors)
     check_unit(pathlib.Path(sys.argv[1]), errors)
     check_users(errors)
