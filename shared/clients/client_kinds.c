@@ -17,6 +17,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                         .enabled_variable = "OP_NODE_CONDUCTOR_ENABLED",
                         .conductor_variable = "OP_NODE_CONDUCTOR_RPC",
                         .log_format_variable = "OP_NODE_LOG_FORMAT",
+                        .admin_variable = "OP_NODE_RPC_ENABLE_ADMIN",
+                        .rpc_addr_variable = "OP_NODE_RPC_ADDR",
                         .l1_variable = "OP_NODE_L1_ETH_RPC"},
     [CLIENT_KONA] = {.name = "kona-node",
                      .aliases = " kona ",
@@ -27,6 +29,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                      .caveat = "it gossips a block even if its commit has failed",
                      .stopped_variable = "KONA_NODE_SEQUENCER_STOPPED",
                      .conductor_variable = "KONA_NODE_CONDUCTOR_RPC",
+                     .admin_variable = "KONA_NODE_RPC_ENABLE_ADMIN",
+                     .rpc_addr_variable = "KONA_NODE_RPC_ADDR",
                      .l1_variable = "KONA_NODE_L1_ETH_RPC"},
     [CLIENT_BASE] = {.name = "base-consensus",
                      .aliases = " base ",
@@ -37,6 +41,8 @@ static const struct client clients[CLIENT_KIND_COUNT] = {
                      .caveat = "after a refused commit, it builds nothing until it is restarted",
                      .stopped_variable = "BASE_NODE_SEQUENCER_STOPPED",
                      .conductor_variable = "BASE_NODE_CONDUCTOR_RPC",
+                     .admin_variable = "BASE_NODE_RPC_ENABLE_ADMIN",
+                     .rpc_addr_variable = "BASE_NODE_RPC_ADDR",
                      .l1_variable = "BASE_NODE_L1_ETH_RPC"},
 };
 

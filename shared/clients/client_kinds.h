@@ -46,6 +46,7 @@ struct client {
     const char *caveat; /* Tells operators which guarantee does not hold with this client, or is "". */
     /* The names of the client's environment variables. Each is NULL if the client has no such variable. */
     const char *stopped_variable, *enabled_variable, *conductor_variable, *log_format_variable, *l1_variable;
+    const char *admin_variable, *rpc_addr_variable;
 };
 
 /* Returns the description of an enum client_kind. CLIENT_AUTO and invalid values yield that of CLIENT_UNKNOWN. */
