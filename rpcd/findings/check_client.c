@@ -1,6 +1,8 @@
 /* Checks the kind of consensus client, and the faults that keep it from importing blocks. */
 #include "rpcd/findings/findings.h"
 
+#include "shared/config/jwt_secret.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
@@ -8,7 +10,8 @@
 /* Since Isthmus, a byte of transaction data costs at least this much gas, so the gas limit bounds the size of a
  * block. */
 #define GAS_PER_BYTE 10
-#define SET_ENGINE "set --engine.rpc and --engine.jwt-secret on the conductors"
+#define COPY_OF_SECRET "a copy of the execution client's secret that belongs to " CONDUCTOR_USER_TEXT
+#define SET_ENGINE "set --engine.rpc and --engine.jwt-secret on the conductors, with " COPY_OF_SECRET
 
 static void check_kind(struct doctor_report *r, const struct conductor_status *s)
 {
@@ -55,8 +58,7 @@ static void check_engine(struct doctor_report *r, const struct conductor_status 
     const enum engine_state state = s->client.engine;
     if (state == ENGINE_UNAUTHORIZED)
         doctor_add(r, DOCTOR_WARNING, FINDING_ENGINE_UNUSABLE,
-                   "set --engine.jwt-secret to the execution client's secret, and restart the conductor. If the secret "
-                   "is right, "
+                   "set --engine.jwt-secret to " COPY_OF_SECRET ", and restart the conductor. If the secret is right, "
                    "check both clocks and the client's --authrpc.vhosts",
                    "the Engine API rejects this conductor's JWT, so large blocks cannot be replayed");
     else if (state == ENGINE_UNREACHABLE || state == ENGINE_WRONG_API)

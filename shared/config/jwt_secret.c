@@ -52,6 +52,13 @@ static const char *choose_advice(const char *text, size_t len, bool is_own)
     return is_own ? "make it with: openssl rand -hex 32" : "use the execution client's JWT secret file";
 }
 
+/* The clients also read the Engine API's secret, and would no longer start if their file changed its owner. */
+static const char *advise_on_access(bool is_own)
+{
+    return is_own ? "; it must belong to " CONDUCTOR_USER_TEXT
+                  : "; leave the clients' file as it is, and use a copy that belongs to " CONDUCTOR_USER_TEXT;
+}
+
 static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int max, char *error, size_t error_size)
 {
     char text[FILE_MAX_BYTES];
@@ -67,7 +74,7 @@ static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int 
                  max > 1 ? ", or two such lines" : "", advice);
     else if (rc < 0)
         snprintf(error, error_size, "cannot read %.300s: %s%s", shown, err_text(rc),
-                 rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
+                 rc == -EACCES ? advise_on_access(max > 1) : "");
     return rc;
 }
 

@@ -59,7 +59,7 @@ static const char *why_unreadable(int rc)
 {
     switch (rc) {
     case -EACCES:
-        return "permission denied; it must be owned by the user that runs op-conductor";
+        return "permission denied; it must be owned by " CONDUCTOR_USER_TEXT;
     case -EINVAL:
         return "it is not a regular file";
     case OC_ERANGE:

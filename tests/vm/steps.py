@@ -5,6 +5,7 @@ import subprocess
 import sys
 import time
 
+import pages
 import roots
 from machine import cl
 
@@ -225,6 +226,25 @@ def relay_flashblocks(c):
     say(lead.shell(f"{CTL} flashblocks").splitlines()[0])
 
 
+def use_engine_api(c):
+    print("== the Engine API, whose secret only op-node can read", flush=True)
+    vm, secret, url = c.vms[0], "/etc/op-node/jwt.hex", "http://127.0.0.1:8545/engine"
+    vm.shell(f"install -D -m 600 -o op-conductor-node /dev/stdin {secret}", text_in="e1" * 32)
+    vm.shell(f"op-conductor-install --yes --node-command '{c.node_command(vm)} --l2.jwt-secret={secret}'")
+    refusal = vm.shell(f"! op-conductor-install --yes --set engine.rpc={url} --set engine.jwt-secret={secret}")
+    say(last_lines(refusal))
+    for advice in (refusal, vm.shell(f"{CTL} doctor", check=False)):
+        assert "a copy" in advice and "op-conductor-supervisor" in advice, advice
+    [commands] = pages.blocks("reference/client-details.md#the-engine-api-secret")
+    for digits in ("e1", "e2"):  # The same commands follow a change of the secret.
+        vm.shell(f"cat > {secret}", text_in=digits * 32)
+        for line in commands:
+            said = vm.shell(line.removeprefix("sudo ").replace("http://127.0.0.1:8551", url))
+        assert "restarting" in said, said
+        cl.wait_for(lambda: "the Engine API accepts" in vm.shell(f"{CTL} doctor", check=False), 60, "the Engine API")
+        c.wait_ready(*c.vms)
+
+
 def move_leadership(c):
     print("== transfer, reboot, power cut", flush=True)
     lead = c.leader()
@@ -316,6 +336,7 @@ def play(c, deb):
     reload_settings(c)
     look_at_certificates(c)
     relay_flashblocks(c)
+    use_engine_api(c)
     move_leadership(c)
     watchdog(c)
     upgrade(c)

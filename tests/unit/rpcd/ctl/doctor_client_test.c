@@ -134,6 +134,7 @@ static void test_each_problem_has_a_fix(void **state)
         {CLIENT_FAULT_STUCK, false, false, DOCTOR_ERROR, "does not import it", "restart op-node"},
         {CLIENT_FAULT_NO_HEAD, false, false, DOCTOR_ERROR, "no head", "--syncmode=consensus-layer"},
         {CLIENT_FAULT_TOO_LARGE, false, false, DOCTOR_ERROR, "block 71,", "--engine.jwt-secret"},
+        {CLIENT_FAULT_TOO_LARGE, false, false, DOCTOR_ERROR, "block 71,", "op-conductor-supervisor"},
         {CLIENT_FAULT_TOO_LARGE, false, false, DOCTOR_ERROR, "2900000 bytes", "and restart them"},
         {CLIENT_FAULT_TOO_LARGE, false, true, DOCTOR_ERROR, "block 71,", "why --engine.rpc"},
         {CLIENT_FAULT_BLOCK_UNSEEN, false, true, DOCTOR_WARNING, "block 71,", "restart op-node"},

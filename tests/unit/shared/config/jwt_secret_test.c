@@ -69,6 +69,26 @@ static void the_advice_names_the_cause(void **state)
     }
 }
 
+/* Whoever gives op-node's file to the conductor's user keeps op-node from starting. */
+static void an_unreadable_engine_secret_needs_a_copy(void **state)
+{
+    uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
+    char of_engine[512] = "", of_rpc[512] = "";
+    const uid_t user = geteuid(), nobody = 65534;
+    (void)state;
+    if (user == 0 && seteuid(nobody) != 0)
+        skip(); /* This user namespace has only root, who can read every file. */
+    if (user != 0)
+        assert_int_equal(chmod(path, 0200), 0);
+    (void)jwt_secret_read(path, secrets[0], of_engine, sizeof of_engine);
+    (void)jwt_secrets_read(path, secrets, of_rpc, sizeof of_rpc);
+    assert_int_equal(seteuid(user), 0);
+    assert_int_equal(chmod(path, 0600), 0);
+    assert_non_null(strstr(of_engine, "a copy"));
+    assert_non_null(strstr(of_engine, "op-conductor-supervisor"));
+    assert_non_null(strstr(of_rpc, "op-conductor-supervisor"));
+}
+
 /* The supervisor reads it, and must never wait. */
 static void a_pipe_without_a_writer_is_no_secret(void **state)
 {
@@ -99,6 +119,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_of_all_kinds),
         cmocka_unit_test(the_advice_names_the_cause),
+        cmocka_unit_test(an_unreadable_engine_secret_needs_a_copy),
         cmocka_unit_test(a_pipe_without_a_writer_is_no_secret),
     };
     return cmocka_run_group_tests(tests, make_file, remove_file);
