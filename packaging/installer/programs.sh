@@ -1,10 +1,14 @@
 # shellcheck shell=sh
-# Installs, replaces and removes the programs. They lie at the same paths, whether dpkg, rpm or this script owns them.
+# Installs and replaces the programs. They lie at the same paths, whether dpkg, rpm or this script owns them.
 
 # Of the archive: the checksum and the path of each of its files.
 file_list=$installed_parts/files
 incoming='' # the files that are to be installed, as a tree
 replaced=0
+
+# packaging/install must not name this part, because a copy of it may run with the parts of a release that lacks it.
+# shellcheck source=packaging/installer/uninstall.sh
+. "$parts/uninstall.sh"
 
 # Sets $owner and $before, the installed version.
 find_installed() {
@@ -214,18 +218,4 @@ replace_programs() {
         quietly copy_files "$incoming" || return
     fi
     say "installed op-conductor $(/usr/bin/op-conductor --version | sed 's/.* //')${before:+ in place of $before}"
-}
-
-remove_own_files() { "$installed_parts/prerm" remove && paths_in '' | remove_files && { ! has_systemd || systemctl daemon-reload; }; }
-uninstall() {
-    name=$(configured RAFT_SERVER_ID)
-    case ${before:+$owner} in
-        dpkg) run_quietly apt remove op-conductor ;;
-        rpm) run_quietly rpm -e op-conductor ;;
-        script) run_quietly remove_own_files ;;
-        *) say "op-conductor is not installed"; return ;;
-    esac
-    [ $dry -eq 0 ] || return 0
-    say "op-conductor is removed. Kept: the Raft log in $state_dir, and $etc"
-    [ -z "$name" ] || say "$name is still a member of the cluster. To remove it, run on another node: conductorctl remove $name"
 }

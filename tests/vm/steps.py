@@ -17,6 +17,7 @@ SIM = "/usr/local/bin/op-node-sim"
 USERS = "op-conductor,op-conductor-supervisor,op-conductor-healthd,op-conductor-rpcd,op-conductor-relay,op-conductor-node"
 STATE = ("/var/lib/op-conductor", "/var/lib/op-conductor-node")
 BLOCK_MS = 500
+UNINSTALL_ON_TERMINAL = "script -qec 'op-conductor-install --uninstall' /dev/null"
 # What systemd, apt and logins change on their own on any machine.
 VOLATILE = ("/proc", "/sys", "/dev", "/run", "/tmp", "/var/tmp", "/var/log", "/var/cache", "/var/lib/apt", "/var/lib/dpkg",
             "/var/lib/systemd", "/var/backups", "/root", "/var/lib/private", "/var/lib/logrotate")
@@ -287,12 +288,22 @@ def upgrade(c):
         assert f"OP_CONDUCTOR_RAFT_SERVER_ID={vm.name}\n" in vm.shell("cat /etc/op-conductor/op-conductor.env"), "the conffile is lost"
 
 
+def decline_uninstall(vm):
+    said = vm.shell(f"! {UNINSTALL_ON_TERMINAL}", text_in="no\n")
+    vm.shell("systemctl is-active op-conductor")
+    return said
+
+
 def leave_and_purge(c, files_before):
     print("== a node leaves, is removed and purged, and comes back", flush=True)
     lead = cl.wait_for(c.leader, 20, "a leader")
     gone = next(vm for vm in c.vms if vm is not lead and vm.name in files_before)
-    c.cost(f"{gone.name} is uninstalled", lambda: say(last_lines(gone.shell("stage/packaging/install --uninstall"))), 3 * BLOCK_MS)
-    lead.shell(f"{CTL} --yes remove {gone.name}")
+    said = decline_uninstall(gone)
+    assert "is still a voter" in said and "QUORUM" not in said and "NO OTHER VOTER" not in said, said
+    gone.shell(f"{CTL} --yes remove {gone.name}")
+    c.cost(f"{gone.name} is uninstalled", lambda: say(last_lines(gone.shell(UNINSTALL_ON_TERMINAL))), 3 * BLOCK_MS)
+    said = decline_uninstall(cl.wait_for(c.leader, 20, "a leader"))
+    assert "LOSES ITS QUORUM" in said and "conductorctl transfer" in said, said
     assert gone.shell("systemctl is-active op-conductor", check=False).strip() == "inactive"
     assert gone.shell(f"pgrep -u {USERS} -l || true") == "", "processes are left behind"
     assert (gone.root / "etc/op-conductor/op-conductor.env").exists() and not (gone.root / "usr/bin/op-conductor").exists()
