@@ -93,6 +93,14 @@ int disk_file_read(int dir_fd, const char *name, void *ret_data, size_t len)
     return rc == 0 && file_bytes != len ? OC_ECORRUPT : rc;
 }
 
+int disk_file_sync(int dir_fd, const char *name)
+{
+    int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC);
+    const int rc = fd < 0 || fsync(fd) != 0 ? -errno : 0;
+    fd_close(&fd);
+    return rc;
+}
+
 int disk_file_remove(int dir_fd, const char *name)
 {
     if (unlinkat(dir_fd, name, 0) != 0)

@@ -23,6 +23,8 @@ int disk_file_replace(int dir_fd, const char *name, const void *data, size_t len
 int disk_file_read(int dir_fd, const char *name, void *ret_data, size_t len);
 /* Reads up to `len` bytes from the start of a file, and gets the file's size. Returns 0 or -errno. */
 int disk_file_read_start(int dir_fd, const char *name, void *ret_data, size_t len, uint64_t *ret_file_bytes);
+/* Makes the current contents of a file or directory durable. Returns 0 or -errno. */
+int disk_file_sync(int dir_fd, const char *name);
 /* Removes a file durably. A missing file is no error. */
 int disk_file_remove(int dir_fd, const char *name);
 

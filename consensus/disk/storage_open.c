@@ -1,5 +1,5 @@
-/* Opens and closes the storage directory. Opening creates and locks the directory, and checks that it belongs to this
- * server. */
+/* Opens and closes the storage directory. Opening creates, locks and syncs the directory, and checks that it belongs to
+ * this server. */
 #include "consensus/disk/disk_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
@@ -101,6 +101,39 @@ static int lock_directory(struct storage *s)
     return 0;
 }
 
+/* A missing file is no error here, because the code that reads the file knows what its absence means. */
+static int sync_file(const struct storage *s, const char *name)
+{
+    const int rc = disk_file_sync(s->dir_fd, name);
+    return rc == 0 || rc == -ENOENT ? 0 : storage_report(s, rc, "cannot sync %s/%s: %s", s->dir, name, err_text(rc));
+}
+
+/* Makes everything durable that this start will read. The previous process may have ended between a change and its
+ * sync, because it was killed or the sync failed. This server would then repeat a vote that is not on disk, or append
+ * to a segment whose name is not, and a power failure would remove what it has acknowledged. Snapshots and the other
+ * files are synced before they get their names, so syncing the directory is enough for them. */
+static int sync_directory(const struct storage *s)
+{
+    static const char *const NAMES[] = {META_FILE, END_FILE, "."};
+    char name[NUMBERED_NAME_SIZE];
+    uint64_t *firsts;
+    size_t count;
+    int rc = disk_file_list(s->dir_fd, SEGMENT_SUFFIX, &firsts, &count);
+    if (rc != 0)
+        return storage_report(s, rc, "cannot list %s: %s", s->dir, err_text(rc));
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        disk_file_name(firsts[i], SEGMENT_SUFFIX, name);
+        rc = sync_file(s, name);
+    }
+    free(firsts);
+    for (size_t i = 0; rc == 0 && i < sizeof NAMES / sizeof NAMES[0]; i++)
+        rc = sync_file(s, NAMES[i]);
+    /* The directory's own name may be new too. Errors are ignored, because the parent may be unreadable for this user,
+     * or lie on a file system that has no fsync. */
+    (void)disk_file_sync(s->dir_fd, "..");
+    return rc;
+}
+
 /* Creates the `meta` file (term and vote) and the `end` file (last log position). Call this before writing the identity
  * file, because their absence from a directory with an identity counts as corruption. */
 static int create_meta_files(struct storage *s)
@@ -187,6 +220,8 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
         if (rc != 0)
             storage_report(s, rc, "cannot use %s: %s", s->dir, err_text(rc));
     }
+    if (rc == 0)
+        rc = sync_directory(s);
     if (rc == 0)
         rc = open_identity(s, options->name, has_data, foreign);
     if (rc == 0)

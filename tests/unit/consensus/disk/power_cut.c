@@ -2,6 +2,7 @@
 #include "power_cut.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
@@ -34,6 +35,8 @@ static struct {
     struct synced_file files[FILES_MAX];
     struct synced_name names[FILES_MAX];
     unsigned file_count, name_count;
+    unsigned syncs_left;
+    bool is_parent_synced;
 } book = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
 static void require(bool is_so)
@@ -117,14 +120,36 @@ static void note_directory_synced(void)
     closedir(dir);
 }
 
+static bool is_parent(const struct stat *st)
+{
+    char path[PATH_MAX + 4];
+    struct stat parent;
+    snprintf(path, sizeof path, "%s/..", book.dir);
+    return stat(path, &parent) == 0 && parent.st_dev == st->st_dev && parent.st_ino == st->st_ino;
+}
+
+static bool sync_fails(void)
+{
+    if (book.syncs_left == 0) {
+        errno = EIO;
+        return true;
+    }
+    book.syncs_left--;
+    return false;
+}
+
 /* ---- in the place of the C library's ---- */
 
 ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
 {
     ssize_t n = syscall(SYS_pwrite64, fd, data, len, offset);
     pthread_mutex_lock(&book.mutex);
-    if (n > 0 && (fcntl(fd, F_GETFL) & O_DSYNC) != 0 && is_watched(fd))
-        note_written(fd, data, (size_t)n, (size_t)offset);
+    if (n > 0 && (fcntl(fd, F_GETFL) & O_DSYNC) != 0 && is_watched(fd)) {
+        if (sync_fails())
+            n = -1;
+        else
+            note_written(fd, data, (size_t)n, (size_t)offset);
+    }
     pthread_mutex_unlock(&book.mutex);
     return n;
 }
@@ -133,15 +158,21 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
 int fsync(int fd)
 {
     struct stat st;
+    int rc = 0;
+    require(fstat(fd, &st) == 0);
     pthread_mutex_lock(&book.mutex);
-    if (is_watched(fd) && fstat(fd, &st) == 0) {
-        if (S_ISDIR(st.st_mode))
+    if (is_parent(&st)) {
+        book.is_parent_synced = true;
+    } else if (is_watched(fd)) {
+        if (sync_fails())
+            rc = -1;
+        else if (S_ISDIR(st.st_mode))
             note_directory_synced();
         else
             note_file_synced(fd, &st);
     }
     pthread_mutex_unlock(&book.mutex);
-    return 0;
+    return rc;
 }
 
 /* ---- the test's side ---- */
@@ -150,6 +181,15 @@ void power_cut_watch(const char *dir)
 {
     pthread_mutex_lock(&book.mutex);
     snprintf(book.dir, sizeof book.dir, "%s", dir);
+    book.syncs_left = UINT_MAX;
+    book.is_parent_synced = false;
+    pthread_mutex_unlock(&book.mutex);
+}
+
+void power_cut_fail_syncs_after(unsigned count)
+{
+    pthread_mutex_lock(&book.mutex);
+    book.syncs_left = count;
     pthread_mutex_unlock(&book.mutex);
 }
 
@@ -169,7 +209,7 @@ void power_cut_copy_to(const char *dir)
     char path[PATH_MAX + NAME_MAX + 2];
     empty(dir);
     pthread_mutex_lock(&book.mutex);
-    for (unsigned i = 0; i < book.name_count; i++) {
+    for (unsigned i = 0; book.is_parent_synced && i < book.name_count; i++) {
         const struct synced_file *f = find_file(book.names[i].inode);
         snprintf(path, sizeof path, "%s/%s", dir, book.names[i].name);
         FILE *out = fopen(path, "w");

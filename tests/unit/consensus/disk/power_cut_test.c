@@ -4,6 +4,8 @@
 
 #include "consensus/disk/was_member_file.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -144,15 +146,92 @@ static void the_mark_of_a_member(void **state)
     assert_true(member_mark_exists(storage_dir));
 }
 
+/* ---- a failed sync, a restart, and then a power failure ---- */
+
+static bool try_append(struct fixture *f, uint64_t from, uint64_t to)
+{
+    for (uint64_t index = from; index <= to; index++) {
+        struct entry *e = entry_new(ENTRY_COMMAND, TERM, ENTRY_BYTES);
+        entry_fill(e, index);
+        storage_append(f->storage, index, e);
+        entry_unref(e);
+        if (fixture_wait(f).kind != STORAGE_ENTRIES_DURABLE)
+            return false;
+    }
+    return true;
+}
+
+static bool try_overwrite(struct fixture *f, uint64_t index)
+{
+    storage_truncate(f->storage, index);
+    return try_append(f, index, index);
+}
+
+static bool try_snapshot(struct fixture *f, uint64_t index, bool install)
+{
+    struct snapshot *s = fixture_snapshot(index, TERM, 10000);
+    storage_save_snapshot(f->storage, s, index + 1, install);
+    snapshot_unref(s);
+    const struct storage_event event = fixture_wait(f);
+    snapshot_unref(event.snapshot);
+    return event.kind == STORAGE_SNAPSHOT_DURABLE;
+}
+
+/* The second segment begins at entry 9, so the first truncation stays within it, and the second one removes it. */
+static bool try_every_change(struct fixture *f)
+{
+    return storage_save_term_vote(f->storage, TERM + 1, 7) == 0 && storage_note_resumed(f->storage) == 0 &&
+           try_append(f, 2, 13) && try_overwrite(f, 10) && try_overwrite(f, 6) && try_append(f, 7, 11) &&
+           try_snapshot(f, 10, false) && try_snapshot(f, 100, true) && try_append(f, 101, 101);
+}
+
+/* Raft takes everything that a start has read for durable, and acknowledges it without another write. */
+static void restart(struct world *w)
+{
+    const struct driver_recovered *r = &w->running->recovered;
+    fixture_close(w->running);
+    power_cut_fail_syncs_after(UINT_MAX);
+    fixture_run(w->running);
+    w->term = r->term;
+    w->voted_for = r->voted_for;
+    w->is_resumed = !storage_identity(w->running->storage)->fresh_bootstrap;
+    w->snapshot_index = r->snapshot != NULL ? r->snapshot->index : 0;
+    w->first_index = r->snapshot != NULL ? r->snapshot->index + 1 : 2;
+    w->last_index = r->first_index + r->entry_count - 1;
+}
+
+static void a_restart_after_any_failed_sync(void **state)
+{
+    bool has_failed = true;
+    for (unsigned syncs = 0; has_failed; syncs++) {
+        teardown(state);
+        setup(state);
+        struct world *w = *state;
+        vote(w, TERM, 0);
+        power_cut_fail_syncs_after(syncs);
+        has_failed = !try_every_change(w->running);
+        restart(w);
+        cut_power(w);
+        append_until(w, w->last_index + 1);
+        assert_true(syncs < 1000);
+    }
+}
+
+static void no_start_while_syncs_fail(void **state)
+{
+    struct world *w = *state;
+    fixture_close(w->running);
+    power_cut_fail_syncs_after(0);
+    assert_int_equal(fixture_recover(w->running), -EIO);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(a_cluster_formed_and_resumed),
-        T(votes_and_entries_over_several_files),
-        T(snapshots_in_the_place_of_the_log),
-        T(the_mark_of_a_member),
+        T(a_cluster_formed_and_resumed), T(votes_and_entries_over_several_files), T(snapshots_in_the_place_of_the_log),
+        T(the_mark_of_a_member),         T(a_restart_after_any_failed_sync),      T(no_start_while_syncs_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
