@@ -72,6 +72,7 @@ struct segments {
     uint32_t chain;                   /* The header checksum of the last record, or 0 if there is no record. */
     struct retention_hooks retention; /* Callbacks to the module that keeps old segments for their payloads. */
     uint64_t skip_below;              /* segments_load may skip entries below this index. With 0, it reads all. */
+    uint64_t covered;                 /* The snapshot's index at startup, or 0. segments_load skips damage up to it. */
     uint8_t *batch;                   /* The buffer in which a batch is assembled, or NULL before the first write. */
 };
 
@@ -88,7 +89,8 @@ struct segments_loaded {
 };
 
 /* Reads all segments, finishes an interrupted truncation, and drops a torn write at the end. on_entry receives every
- * entry and owns the reference. Returns 0, or a negative code with a message in ret_text. */
+ * entry and owns the reference. Entries up to s->covered may be left out. Returns 0, or a negative code with a message
+ * in ret_text. */
 int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index, struct entry *e), void *ctx,
                   struct segments_loaded *ret_loaded, char *ret_text, size_t text_size);
 

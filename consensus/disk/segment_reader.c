@@ -103,9 +103,15 @@ int segment_reader_view(struct segment_reader *r, uint64_t at, size_t bytes, con
         return rc;
     /* Read ahead as far as the buffer allows, but not into a hole. */
     uint64_t to = at + bytes;
-    if (segment_reader_next_data(r, to) == to && to < r->size)
+    if (to >= r->failed_to && segment_reader_next_data(r, to) == to && to < r->size)
         to = r->data_to < at + r->capacity ? r->data_to : at + r->capacity;
     rc = fd_pread_all(r->fd, r->buffer + r->filled, to - at - r->filled, at + r->filled);
+    if (rc == -EIO && to > at + bytes) {
+        /* The bad sector may lie beyond the bytes that the caller needs. */
+        r->failed_to = to;
+        to = at + bytes;
+        rc = fd_pread_all(r->fd, r->buffer + r->filled, bytes - r->filled, at + r->filled);
+    }
     r->filled = rc == 0 ? to - at : 0;
     *ret_bytes = r->buffer;
     return rc;

@@ -13,7 +13,8 @@ struct segment_reader {
     uint64_t data_from, data_to; /* The last byte range that lseek reported as data and not as a hole. */
     uint8_t *buffer;             /* Aligned to DISK_BLOCK. */
     size_t capacity, filled;
-    uint64_t from; /* The file offset of the buffer's first byte. */
+    uint64_t from;      /* The file offset of the buffer's first byte. */
+    uint64_t failed_to; /* The end of the last read that failed. Nothing is read ahead below this offset. */
 };
 
 /* Opens the segment file `name`. Returns 0, -EFBIG if the file is larger than max_bytes, or -errno. Call

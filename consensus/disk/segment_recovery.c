@@ -1,7 +1,9 @@
 /* Reads the log's segments at startup, and distinguishes a torn write from damage. segment.h describes the format.
  *
  * A record is good if it has the salt, the expected index, correct checksums, and the checksum of the previous header.
- * Reading a segment stops at the first record that is not good. The rest of the file then decides what happened:
+ * Raft needs no entry that the snapshot covers. Bad, unreadable or missing records are therefore skipped if a later
+ * header, or the name of the next segment, proves that the snapshot covers all of them. Otherwise reading a segment
+ * stops at the first record that is not good. The rest of the file then decides what happened:
  *
  *   - Only zeros follow. This is the normal end of the records.
  *   - A header from a later batch follows, or a segment other than the last has nonzero data there. A write starts
@@ -13,7 +15,7 @@
  *   - The last segment ends right after a good record, or within the bad ones. Writes always leave room for an end
  *     mark, so the file was cut short.
  *
- * A gap between two segments, and an end mark in the last segment, are damage too: a file is missing.
+ * Any other gap between two segments, and an end mark in the last segment, are damage too: a file is missing.
  *
  * The segments alone cannot distinguish a torn write from later damage to the last batch, or the normal end from
  * entries that were overwritten with zeros. This file erases the torn remains and reports what it dropped (struct
@@ -203,9 +205,53 @@ static int handle_tail(struct loader *l, struct segment *g, struct segment_reade
     return 0;
 }
 
+/* Returns true if the snapshot covers the entries from the segment's next one to the one before `index`. The size limit
+ * bounds the memory that skip_to needs for them. */
+static bool can_skip_to(const struct loader *l, const struct segment *g, uint64_t index)
+{
+    return index >= g->first + g->count && index - 1 <= l->s->covered &&
+           index - g->first <= SEGMENT_FILE_MAX_BYTES / DISK_BLOCK;
+}
+
+/* Continues with entry `index` at `offset`. The records before it are listed without a term. `chain` is the checksum of
+ * the header before that entry, or 0 if it is unknown. It is needed if the log is later truncated at `index`. */
+static int skip_to(struct loader *l, struct segment *g, uint64_t index, uint64_t offset, uint32_t chain)
+{
+    while (g->first + g->count < index) {
+        if (segment_add_record(g, 0, chain, 0) != 0)
+            return -ENOMEM;
+        l->s->chain = chain;
+        l->has_chain = false;
+    }
+    g->end = g->zeroed_end = offset;
+    return 0;
+}
+
+/* Skips from the bad record at g->end to the next intact header, if the snapshot covers all entries before that header.
+ * Returns 1 if it has skipped, 0 if not, or a negative code. */
+static int skip_damage(struct loader *l, struct segment *g, struct segment_reader *r)
+{
+    struct segment_header h;
+    const uint8_t *block;
+    const uint64_t bad_index = g->first + g->count;
+    if (bad_index > l->s->covered)
+        return 0;
+    for (uint64_t at = g->end; at < g->size; at = segment_reader_next_data(r, at + DISK_BLOCK)) {
+        int rc = segment_reader_view(r, at, DISK_BLOCK, &block);
+        if (rc != 0 && rc != -EIO)
+            return rc;
+        if (rc != 0 || !segment_read_header(l->s->salt, block, &h) || le64toh(h.index) <= bad_index)
+            continue;
+        if (!can_skip_to(l, g, le64toh(h.index)))
+            return 0;
+        rc = skip_to(l, g, le64toh(h.index), at, le32toh(h.chain));
+        return rc != 0 ? rc : 1;
+    }
+    return 0;
+}
+
 /* Skips to the first record that Raft needs, so that the startup time does not grow with the number of records in the
- * segment. A snapshot covers the skipped records. They matter only as retained payloads, so damage to them is no reason
- * to refuse to start. */
+ * segment. A snapshot covers the skipped records, which matter only as retained payloads. */
 static int skip_records(struct loader *l, struct segment *g, const struct segment_reader *r)
 {
     uint64_t index = 0;
@@ -214,23 +260,41 @@ static int skip_records(struct loader *l, struct segment *g, const struct segmen
     uint64_t offset = segment_seek(r->fd, l->s->salt, r->size, l->s->skip_below, &index);
     if (index <= g->first || index - g->first > offset / DISK_BLOCK)
         return 0;
-    while (g->count < index - g->first)
-        if (segment_add_record(g, 0, 0, 0) != 0)
-            return -ENOMEM;
-    g->end = g->zeroed_end = offset;
-    l->has_chain = false;
+    return skip_to(l, g, index, offset, 0);
+}
+
+/* Loads records until the file ends, or until a record is neither good nor can be skipped. Gets the state and the
+ * header of the last record checked. */
+static int load_records(struct loader *l, struct segment *g, struct segment_reader *r, enum record_state *ret_state,
+                        struct segment_header *ret_header)
+{
+    const uint8_t *record;
+    while (g->end < g->size) {
+        int rc = check_record(l, g, r, ret_state, ret_header, &record);
+        if (*ret_state == RECORD_GOOD) {
+            rc = load_record(l, g, ret_header, record);
+            if (rc != 0)
+                return rc;
+            continue;
+        }
+        const bool is_damaged = *ret_state == RECORD_BAD && (rc == 0 || rc == -EIO);
+        const int skipped = is_damaged ? skip_damage(l, g, r) : 0;
+        if (skipped <= 0)
+            return skipped < 0 ? skipped : rc;
+    }
     return 0;
 }
 
-/* Reads one segment. Sets *ret_next if the segment has an end mark, which means that another segment must follow. */
-static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *ret_next)
+/* Reads one segment. next_first is the first index of the following segment, or 0 if there is none. Sets *ret_next if
+ * the segment has an end mark, which means that another segment must follow. */
+static int load_segment(struct loader *l, uint64_t first, uint64_t next_first, bool *ret_next)
 {
+    const bool is_last = next_first == 0;
     char name[NUMBERED_NAME_SIZE];
     struct segment_reader r;
     struct segment_header h;
     struct segment *g = NULL;
     enum record_state state = RECORD_GOOD;
-    const uint8_t *record;
     *ret_next = false;
     disk_file_name(first, SEGMENT_SUFFIX, name);
     int rc = segment_reader_open(&r, l->s->dir_fd, name, SEGMENT_FILE_MAX_BYTES);
@@ -242,11 +306,11 @@ static int load_segment(struct loader *l, uint64_t first, bool is_last, bool *re
         fail(l, rc, "%s: %s", name, err_text(rc));
         goto out;
     }
-    while (rc == 0 && g->end < g->size) {
-        rc = check_record(l, g, &r, &state, &h, &record);
-        if (rc != 0 || state != RECORD_GOOD)
-            break;
-        rc = load_record(l, g, &h, record);
+    rc = load_records(l, g, &r, &state, &h);
+    if ((rc == 0 || rc == -EIO) && state != RECORD_TOO_NEW && !is_last && can_skip_to(l, g, next_first)) {
+        /* The snapshot covers everything before the next segment, so it does not matter how this one ends. */
+        rc = skip_to(l, g, next_first, g->end, 0);
+        state = RECORD_END_MARK;
     }
     if (rc != 0) {
         fail(l, rc, "%s, entry %" PRIu64 ": %s", name, first + g->count, err_text(rc));
@@ -316,7 +380,7 @@ int segments_load(struct segments *s, int (*on_entry)(void *ctx, uint64_t index,
                       s->list[s->count - 1].first + s->list[s->count - 1].count, firsts[i] - 1);
             break;
         }
-        rc = load_segment(&l, firsts[i], i + 1 == count, &has_next);
+        rc = load_segment(&l, firsts[i], i + 1 < count ? firsts[i + 1] : 0, &has_next);
     }
     if (rc == 0 && s->count > 0) {
         struct segment *last = &s->list[s->count - 1];

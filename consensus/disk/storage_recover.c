@@ -14,8 +14,11 @@
  * 4. The Raft driver gets that position. The server then does not lead, and votes only for candidates that have the
  *    lost entries (raft/lost_log_tail.c). Normally the leader simply sends the entries again.
  *
+ * Damage to an entry that the snapshot covers is no loss, because the snapshot has the entry's effect. It is
+ * skipped from storage format 3 on, in which a running server can notice such damage and take a snapshot.
+ *
  * Any other loss is an error, and the server does not start:
- *   - The newest snapshot is damaged, or a record that Raft needs is damaged before the last batch.
+ *   - The newest snapshot is damaged, or a record that it does not cover is damaged before the last batch.
  *   - Entries are missing between the snapshot and the log, or a server that had a log has neither.
  *   - The stored term is older than the log, so the server may have forgotten a vote.
  *   - The lost tail included the newest configuration, so the server would count quorums among the wrong members.
@@ -63,6 +66,13 @@ static struct entry *share_with_snapshot(const struct snapshot *snapshot, struct
     return e;
 }
 
+static void drop_entries(struct storage *s)
+{
+    for (size_t i = 0; i < s->entry_count; i++)
+        entry_unref(s->entries[i]);
+    s->entry_count = 0;
+}
+
 static int collect_entry(void *ctx, uint64_t index, struct entry *e)
 {
     struct storage *s = ctx;
@@ -77,6 +87,9 @@ static int collect_entry(void *ctx, uint64_t index, struct entry *e)
     }
     if (s->snapshot != NULL && index <= s->snapshot->index)
         e = share_with_snapshot(s->snapshot, e);
+    /* Raft needs a log without gaps, so it begins after the last damaged entry that the snapshot covers. */
+    if (index != s->first_index + s->entry_count)
+        drop_entries(s);
     struct entry **entries = array_grow(s->entries, s->entry_count, sizeof(struct entry *));
     if (entries == NULL) {
         entry_unref(e);
@@ -89,11 +102,18 @@ static int collect_entry(void *ctx, uint64_t index, struct entry *e)
     return 0;
 }
 
-static void drop_entries(struct storage *s)
+/* Returns true if the loaded entries belong to another history than the snapshot. If the entry at the snapshot's index
+ * was damaged, only a lower term of the next entry can show that. Outdated entries of a higher term then stay until the
+ * leader overwrites them. That is safe, because the log ends where it did before the snapshot arrived, and the server
+ * has not acknowledged that snapshot. */
+static bool contradicts_snapshot(const struct storage *s, const struct snapshot *snapshot)
 {
-    for (size_t i = 0; i < s->entry_count; i++)
-        entry_unref(s->entries[i]);
-    s->entry_count = 0;
+    if (snapshot == NULL || s->entry_count == 0)
+        return false;
+    if (s->first_index > snapshot->index)
+        return entry_term(s->entries[0]) < snapshot->term;
+    const uint64_t position = snapshot->index - s->first_index;
+    return position < s->entry_count && entry_term(s->entries[position]) != snapshot->term;
 }
 
 /* Checks that the log continues the snapshot, and refuses a gap between them. If the log ends before the snapshot or
@@ -116,13 +136,10 @@ static int reconcile_with_snapshot(struct storage *s, const struct snapshot *sna
         memset(s->identity.id.cluster_id, 0, CLUSTER_ID_BYTES);
     if (is_empty && s->segments.count == 0)
         return 0;
-    const bool has_covered_entry = covered >= s->first_index && covered - s->first_index < s->entry_count;
-    const bool contradicts_snapshot =
-        snapshot != NULL && has_covered_entry && entry_term(s->entries[covered - s->first_index]) != snapshot->term;
     /* An empty segment is usable only if its first index directly follows the snapshot, or is 1 without a snapshot. */
     if (is_empty && s->segments.next == covered + 1)
         return 0;
-    if (!is_empty && loaded->last >= covered && !contradicts_snapshot)
+    if (!is_empty && loaded->last >= covered && !contradicts_snapshot(s, snapshot))
         return 0;
     drop_entries(s);
     int rc = segments_drop_all(&s->segments);
@@ -267,6 +284,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
     uint64_t trailing = has_retention ? RECOVER_TRAILING_WITH_RETENTION : RECOVER_TRAILING;
     s->keep_from = covered > trailing ? covered - trailing : 1;
     s->segments.skip_below = has_retention ? s->keep_from : 0;
+    s->segments.covered = has_retention ? covered : 0;
     rc = read_log(s, snapshot, &loaded);
     /* If the `end` file says that a segment existed, and none is left, treat the log as cut off right after the
      * snapshot. */

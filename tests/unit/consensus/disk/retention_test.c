@@ -11,6 +11,8 @@
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -32,6 +34,20 @@ int posix_fallocate(int fd, off_t offset, off_t len)
     if (full_disk != NULL && files_count(full_disk, RETAINED_SUFFIX) > 1)
         return ENOSPC;
     return fallocate(fd, 0, offset, len) == 0 ? 0 : errno;
+}
+
+static _Atomic ino_t bad_sector_inode;
+static _Atomic off_t bad_sector_offset;
+
+ssize_t pread(int fd, void *data, size_t len, off_t offset)
+{
+    struct stat st;
+    if (offset <= bad_sector_offset && bad_sector_offset < offset + (off_t)len && fstat(fd, &st) == 0 &&
+        st.st_ino == bad_sector_inode) {
+        errno = EIO;
+        return -1;
+    }
+    return syscall(SYS_pread64, fd, data, len, offset);
 }
 
 static int open_with(struct fixture *f, uint64_t segment_bytes)
@@ -353,6 +369,134 @@ static void damage_is_found_without_a_reader(void **state)
     assert_int_equal(retention_poll_status(f->storage).damaged_total, 3);
 }
 
+/* ---- damage in the log ---- */
+
+enum { IN_HEADER = 10, IN_BODY = 4500 };
+
+/* The log has the entries 1 to 40, in segments that begin at 1, 9, 16, 23, 30 and 37. */
+static struct fixture *fill_log(void **state, uint64_t snapshot_index, uint64_t snapshot_term)
+{
+    struct fixture *f = *state;
+    struct snapshot *s = fixture_snapshot(snapshot_index, snapshot_term, 10);
+    restart(f);
+    assert_int_equal(storage_enter_level(f->storage, 3), 0);
+    assert_int_equal(storage_save_term_vote(f->storage, 5, 0), 0);
+    append(f, 2, 40);
+    storage_save_snapshot(f->storage, s, 1, false);
+    snapshot_unref(fixture_wait(f).snapshot);
+    snapshot_unref(s);
+    fixture_close(f);
+    files_save(f);
+    return f;
+}
+
+static void undo_damage(struct fixture *f)
+{
+    fixture_close(f);
+    files_restore(f);
+}
+
+/* The entry must not be in the first segment, whose first record has another size. */
+static void damage(const struct fixture *f, uint64_t index, size_t at)
+{
+    char name[NUMBERED_NAME_SIZE];
+    const uint64_t position = (index - 2) % 7;
+    disk_file_name(index - position, SEGMENT_SUFFIX, name);
+    file_change(f, name, position * RECORD_BYTES + at, "rot", 3);
+}
+
+/* A start loses only the blocks `from` to `to`, and the log can be truncated and continued after the snapshot. */
+static void assert_starts_without(struct fixture *f, uint64_t from, uint64_t to)
+{
+    const struct driver_recovered *r = &f->recovered;
+    for (uint64_t last = 40; last <= 41; last++) {
+        restart(f);
+        assert_string_equal(f->text, "");
+        assert_int_equal(r->lost_tail_index, 0);
+        assert_in_range(r->first_index, to + 1, r->snapshot->index + 1);
+        assert_int_equal(r->first_index + r->entry_count - 1, last);
+        assert_lacks(f, from, to);
+        storage_truncate(f->storage, r->snapshot->index + 1);
+        append(f, r->snapshot->index + 1, 41);
+    }
+    undo_damage(f);
+}
+
+static void only_damage_that_the_snapshot_covers_is_tolerated(void **state)
+{
+    static const uint64_t INDEXES[] = {15, 30, 36, 37, 38, 39};
+    struct fixture *f = fill_log(state, 38, 1);
+    for (size_t i = 0; i < 2 * sizeof INDEXES / sizeof INDEXES[0]; i++) {
+        const uint64_t index = INDEXES[i / 2];
+        damage(f, index, i % 2 == 0 ? IN_HEADER : IN_BODY);
+        if (index <= 38) {
+            assert_starts_without(f, index, index);
+            continue;
+        }
+        assert_int_equal(open_with(f, FILE_BYTES), OC_ECORRUPT);
+        damage(f, 38, IN_HEADER);
+        assert_int_equal(open_with(f, FILE_BYTES), OC_ECORRUPT);
+        undo_damage(f);
+    }
+}
+
+static void covered_damage_hides_no_lost_log_tail(void **state)
+{
+    struct fixture *f = fill_log(state, 39, 1);
+    for (unsigned i = 0; i < 2; i++, undo_damage(f)) {
+        damage(f, 39, IN_HEADER);
+        damage(f, 40, i == 0 ? IN_HEADER : IN_BODY);
+        restart(f);
+        assert_int_equal(f->recovered.lost_tail_index, 40);
+        assert_string_not_equal(f->text, "");
+    }
+}
+
+static void a_segment_that_the_snapshot_covers_may_be_short_or_missing(void **state)
+{
+    static const char LOG[] = "00000000000000000030.log";
+    struct fixture *f = fill_log(state, 36, 1);
+    assert_int_equal(truncate(file_path(f, LOG), 2 * RECORD_BYTES + DISK_BLOCK), 0);
+    assert_starts_without(f, 32, 36);
+    assert_int_equal(unlink(file_path(f, LOG)), 0);
+    assert_starts_without(f, 30, 36);
+}
+
+static void a_segment_with_a_later_entry_must_exist(void **state)
+{
+    struct fixture *f = fill_log(state, 35, 1);
+    assert_int_equal(unlink(file_path(f, "00000000000000000030.log")), 0);
+    assert_int_equal(open_with(f, FILE_BYTES), OC_ECORRUPT);
+}
+
+static void a_bad_sector_is_damage_too(void **state)
+{
+    struct fixture *f = fill_log(state, 38, 1);
+    struct stat st;
+    assert_int_equal(stat(file_path(f, "00000000000000000037.log"), &st), 0);
+    bad_sector_inode = st.st_ino;
+    bad_sector_offset = (off_t)2 * RECORD_BYTES;
+    assert_int_equal(open_with(f, FILE_BYTES), -EIO);
+    bad_sector_offset = RECORD_BYTES;
+    restart(f);
+    bad_sector_inode = 0;
+    assert_int_equal(f->recovered.first_index, 39);
+    assert_int_equal(f->recovered.entry_count, 2);
+    /* If the sector becomes readable again, the entries that were written meanwhile must still follow it. */
+    storage_truncate(f->storage, 39);
+    append(f, 39, 40);
+    assert_starts_without(f, 0, 0);
+}
+
+/* The server stopped while it was installing the leader's snapshot, and the entry at that index is unreadable. */
+static void damage_does_not_hide_an_outdated_log(void **state)
+{
+    struct fixture *f = fill_log(state, 38, 2);
+    damage(f, 38, IN_HEADER);
+    restart(f);
+    assert_int_equal(f->recovered.entry_count, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
 
 int main(void)
@@ -373,6 +517,12 @@ int main(void)
         TEST(a_start_reads_only_the_end_of_the_log),
         TEST(quarantined_files_stay_and_are_evicted_first),
         TEST(damage_is_found_without_a_reader),
+        TEST(only_damage_that_the_snapshot_covers_is_tolerated),
+        TEST(covered_damage_hides_no_lost_log_tail),
+        TEST(a_segment_that_the_snapshot_covers_may_be_short_or_missing),
+        TEST(a_segment_with_a_later_entry_must_exist),
+        TEST(a_bad_sector_is_damage_too),
+        TEST(damage_does_not_hide_an_outdated_log),
     };
     return cmocka_run_group_tests_name("retention", tests, NULL, NULL);
 }
