@@ -264,7 +264,7 @@ static int replace_log(struct disk *d, const struct snapshot *snapshot)
 {
     d->end->configuration_index = snapshot->membership.index;
     const int rc = save_end(d, snapshot->term, snapshot->index, false);
-    return rc != 0 ? rc : segments_drop_all(d->segments);
+    return rc != 0 ? rc : segments_drop_all(d->segments, hooks_is_enabled(&d->segments->retention));
 }
 
 /* Removes the segments below keep_from after a snapshot of this server's own state has become durable. */

@@ -405,7 +405,24 @@ int segments_truncate(struct segments *s, uint64_t from_index)
     return rc;
 }
 
-/* Removes the whole log, which a snapshot from the leader is replacing. Each segment is offered to retention, the store
+/* Renames the oldest segment to a retained file, or returns false. During recovery, retention has not started, so the
+ * name is chosen here, and retention finds the file when it starts. */
+static bool retain_oldest(const struct segments *s)
+{
+    char from[NUMBERED_NAME_SIZE], to[NUMBERED_NAME_SIZE];
+    uint64_t *serials;
+    size_t count;
+    if (hooks_is_enabled(&s->retention))
+        return hooks_retain_segment(&s->retention, s->list[0].first, s->list[0].size);
+    if (disk_file_list(s->dir_fd, RETAINED_SUFFIX, &serials, &count) != 0)
+        return false;
+    disk_file_name(s->list[0].first, SEGMENT_SUFFIX, from);
+    disk_file_name(count > 0 ? serials[count - 1] + 1 : 1, RETAINED_SUFFIX, to);
+    free(serials);
+    return renameat(s->dir_fd, from, s->dir_fd, to) == 0;
+}
+
+/* Removes the whole log, which a snapshot is replacing. Each segment is offered to retention, the store
  * of retained payloads, because most blocks in the segments still belong to the committed chain. */
 static int retain_all(struct segments *s)
 {
@@ -416,7 +433,7 @@ static int retain_all(struct segments *s)
     if (rc == 0 && open_last(s) == 0 && ftruncate(s->fd, (off_t)last->end) == 0)
         last->size = last->end;
     while (rc == 0 && s->count > 0) {
-        if (hooks_retain_segment(&s->retention, s->list[0].first, s->list[0].size))
+        if (retain_oldest(s))
             unlist_segment(s, 0);
         else
             rc = remove_segment(s, 0);
@@ -426,7 +443,7 @@ static int retain_all(struct segments *s)
     return rc != 0 ? rc : disk_file_remove(s->dir_fd, SEGMENT_TRUNCATE_FILE);
 }
 
-int segments_drop_all(struct segments *s)
+int segments_drop_all(struct segments *s, bool keeps_payloads)
 {
     if (s->count == 0)
         return 0;
@@ -434,7 +451,7 @@ int segments_drop_all(struct segments *s)
      * which would not match the index of the next entry. */
     if (s->next == s->list[0].first)
         return segments_truncate_now(s, s->next);
-    return hooks_is_enabled(&s->retention) ? retain_all(s) : segments_truncate(s, s->list[0].first);
+    return keeps_payloads ? retain_all(s) : segments_truncate(s, s->list[0].first);
 }
 
 /* Removes the oldest segment from the log. The file is kept if the store of retained payloads needs it. Otherwise

@@ -104,8 +104,8 @@ int segments_append_batch(struct segments *s, uint64_t index, struct entry *cons
 int segments_truncate(struct segments *s, uint64_t from_index);
 /* Removes the segments whose entries are all below keep_from, but never the last segment. */
 int segments_purge(struct segments *s, uint64_t keep_from);
-/* Removes the whole log, because a snapshot from the leader replaces it. */
-int segments_drop_all(struct segments *s);
+/* Removes the whole log, because a snapshot replaces it. With keeps_payloads, the segments become retained files. */
+int segments_drop_all(struct segments *s, bool keeps_payloads);
 /* Runs one small step of background work while the disk is idle, and returns true if more remains. The steps are:
  * - Preallocate the file for the next segment (the spare).
  * - Write zeros ahead of the log, because the first write to preallocated space takes twice as long as later ones.

@@ -117,8 +117,8 @@ static bool contradicts_snapshot(const struct storage *s, const struct snapshot 
 }
 
 /* Checks that the log continues the snapshot, and refuses a gap between them. If the log ends before the snapshot or
- * contradicts it, the server stopped while it was installing a snapshot from the leader. In that case the outdated log
- * is removed. */
+ * contradicts it, the server stopped while it was installing a snapshot from the leader, or the last entries that
+ * the snapshot covers are damaged. The outdated log is then removed, but its payloads are retained. */
 static int reconcile_with_snapshot(struct storage *s, const struct snapshot *snapshot,
                                    const struct segments_loaded *loaded)
 {
@@ -142,7 +142,7 @@ static int reconcile_with_snapshot(struct storage *s, const struct snapshot *sna
     if (!is_empty && loaded->last >= covered && !contradicts_snapshot(s, snapshot))
         return 0;
     drop_entries(s);
-    int rc = segments_drop_all(&s->segments);
+    int rc = segments_drop_all(&s->segments, s->identity.version >= IDENTITY_VERSION_RETENTION);
     return rc != 0 ? storage_report(s, rc, "%s: cannot remove an outdated log: %s", s->dir, err_text(rc)) : 0;
 }
 
@@ -316,7 +316,7 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
     rc = check_configuration(s, snapshot);
     if (rc != 0)
         goto fail;
-    if (is_new_loss || loaded.lost_tail_index > 0)
+    if (is_new_loss || loaded.lost_tail_index > covered)
         describe_loss(s, &loaded, last_index);
     *ret = (struct driver_recovered){.term = s->meta.term,
                                      .voted_for = s->meta.voted_for,

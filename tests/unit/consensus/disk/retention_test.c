@@ -440,6 +440,18 @@ static void only_damage_that_the_snapshot_covers_is_tolerated(void **state)
     }
 }
 
+static void a_log_that_ends_before_the_snapshot_keeps_its_payloads(void **state)
+{
+    struct fixture *f = fill_log(state, 40, 1);
+    damage(f, 40, IN_HEADER);
+    assert_starts_without(f, 40, 40);
+    restart(f);
+    save_snapshot(f, 40, false); /* This leaves retained files, whose names the start must not take. */
+    damage(f, 39, IN_HEADER);
+    damage(f, 40, IN_BODY);
+    assert_starts_without(f, 39, 40);
+}
+
 static void covered_damage_hides_no_lost_log_tail(void **state)
 {
     struct fixture *f = fill_log(state, 39, 1);
@@ -518,6 +530,7 @@ int main(void)
         TEST(quarantined_files_stay_and_are_evicted_first),
         TEST(damage_is_found_without_a_reader),
         TEST(only_damage_that_the_snapshot_covers_is_tolerated),
+        TEST(a_log_that_ends_before_the_snapshot_keeps_its_payloads),
         TEST(covered_damage_hides_no_lost_log_tail),
         TEST(a_segment_that_the_snapshot_covers_may_be_short_or_missing),
         TEST(a_segment_with_a_later_entry_must_exist),
