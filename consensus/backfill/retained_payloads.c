@@ -241,6 +241,19 @@ static void update_policy(struct core *core, struct backfill *backfill)
     backfill->retained.policy = policy;
 }
 
+/* Writes those of the window's payloads again that the disk has lost, but that the Raft log in memory still has. They
+ * count as present, so they would not be fetched from other members, and would be gone after a restart. */
+static void rewrite_window(struct core *core)
+{
+    const uint64_t durable_index = core_view(core).durable_index;
+    for (unsigned i = 0; i < core->state->window.released; i++) {
+        const struct window_item *item = window_at(&core->state->window, i);
+        struct entry *e = item->index <= durable_index ? driver_entry_at(core->driver, item->index) : NULL;
+        if (is_entry_of(e, &item->block) && !retention_has_block(core->storage, &item->block))
+            (void)retention_store_block(core->storage, e);
+    }
+}
+
 static void poll_disk_status(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct retained_range *range = &backfill->retained;
@@ -254,6 +267,10 @@ static void poll_disk_status(struct core *core, struct backfill *backfill, uint6
         range->damage_logged_ms = now_ms;
         LOG_WARN("Cannot read a retained payload; fetching it from the other members. Check the disk",
                  LOG_S("dir", core->config.storage_dir), LOG_U("number", status.lost_number));
+    }
+    if (status.log_damaged_total > range->disk.log_damaged_total) {
+        rewrite_window(core);
+        driver_log_damaged(core->driver, now_ms);
     }
     range->disk = status;
 }

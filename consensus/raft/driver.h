@@ -198,6 +198,10 @@ void driver_note_vote_written(struct driver *d, uint64_t took_ms);
 /* Lowers the options snapshot_threshold_bytes and trailing_bytes to the given values. Higher values are ignored. */
 void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trailing_bytes);
 
+/* Reports that an entry of the log on disk is damaged. The next start tolerates that only if a snapshot covers the
+ * entry, so snapshots are taken until one covers the whole current log. The entries in memory are still intact. */
+void driver_log_damaged(struct driver *d, uint64_t now_ms);
+
 /* Stops the driver permanently, for example because the disk failed. */
 void driver_fail(struct driver *d, int rc, const char *why);
 

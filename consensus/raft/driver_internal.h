@@ -140,6 +140,7 @@ struct driver {
         uint64_t began_ms;           /* The time from which snapshot_interval_ms or backoff_ms is counted. */
         uint64_t applied_bytes;      /* The size of the entries that were applied since the last snapshot. */
         uint64_t backoff_ms;         /* The wait before a failed snapshot is retried, or 0 if none has failed. */
+        uint64_t damaged_index;      /* The log on disk may be damaged up to this entry, or 0 if no damage is known. */
     } snapshot;
 
     /* ---- written only by lease.c ---- */

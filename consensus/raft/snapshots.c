@@ -1,11 +1,11 @@
 /* Takes snapshots of the state machine, and installs the snapshots that a leader sends (section 5.1 of the Raft
  * dissertation).
  *
- * A snapshot is due after a number of applied entries or bytes, or after an interval. It contains the applied state,
- * the index and term of the last applied entry, and the configuration that was committed at that index. It is written
- * in the background, and the log is compacted only once the snapshot is durable. A failed write therefore loses
- * nothing, and is retried with backoff. Some trailing entries stay in the log, so that a follower that is only slightly
- * behind does not need a snapshot.
+ * A snapshot is due after a number of applied entries or bytes, after an interval, or when the log on disk is damaged.
+ * It contains the applied state, the index and term of the last applied entry, and the configuration that was committed
+ * at that index. It is written in the background, and the log is compacted only once the snapshot is durable. A failed
+ * write therefore loses nothing, and is retried with backoff. Some trailing entries stay in the log, so that a follower
+ * that is only slightly behind does not need a snapshot.
  *
  * A follower that needs compacted entries gets a snapshot instead. Unlike in section 5.1, the leader sends a new
  * snapshot of its in-memory state (send.c), and the chunks are reassembled before they reach the driver. The follower
@@ -74,6 +74,15 @@ void driver_limit_log(struct driver *d, uint64_t threshold_bytes, uint64_t trail
         d->options.trailing_bytes = trailing_bytes;
 }
 
+void driver_log_damaged(struct driver *d, uint64_t now_ms)
+{
+    if (!driver_enter(d, now_ms))
+        return;
+    /* Only blocks are verified, so the damage may extend to other entries unnoticed. */
+    d->snapshot.damaged_index = d->log.last;
+    driver_leave(d);
+}
+
 static bool is_due(const struct driver *d)
 {
     uint64_t since = d->snapshot.index;
@@ -84,7 +93,7 @@ static bool is_due(const struct driver *d)
         return false;
     if (d->snapshot.backoff_ms > 0)
         return d->now_ms - d->snapshot.began_ms >= d->snapshot.backoff_ms;
-    return d->applied - since >= d->options.snapshot_threshold ||
+    return since < d->snapshot.damaged_index || d->applied - since >= d->options.snapshot_threshold ||
            d->snapshot.applied_bytes >= d->options.snapshot_threshold_bytes ||
            (d->options.snapshot_interval_ms > 0 && d->now_ms - d->snapshot.began_ms >= d->options.snapshot_interval_ms);
 }

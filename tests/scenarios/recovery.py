@@ -1,6 +1,7 @@
 """No recovery procedure may destroy what waiting would have saved."""
 import json
 import signal
+import struct
 import time
 
 from blocks import journal, replaced, wait_acknowledged
@@ -111,6 +112,84 @@ def damaged_payloads_are_fetched_again(s):
     for n in (first, second):
         cl.wait_for(lambda: n.status()["kept"]["damaged"] > 0, 40, f"{n.name} to notice")
         cl.wait_for(lambda: old_state.oldest_retained(n) == 1, 60, f"{n.name} to have all payloads again")
+
+
+IN_HEADER, IN_BODY = 10, 5000
+LARGE_BLOCKS = {"sim": UNBATCHED, "payload_bytes": 10_000}
+
+
+def damage_block(node, position, at):
+    """Flips a bit in one of the log's blocks, which are its only large records. Returns the log index."""
+    blocks, offset = [], 0
+    with open(min((node.raft_dir / node.name).glob("*.log")), "r+b") as file:
+        while (header := file.read(64)).startswith(b"SEG1"):
+            index, size = struct.unpack_from("<8xQ16xI", header)
+            if size > IN_BODY:
+                blocks.append((index, offset))
+            offset = file.seek(offset + (64 + size + 4095) // 4096 * 4096)
+        index, offset = blocks[position]
+        file.seek(offset + at)
+        byte = file.read(1)[0]
+        file.seek(offset + at)
+        file.write(bytes([byte ^ 1]))
+    return index
+
+
+def wait_covered(node, index):
+    cl.wait_for(lambda: node.status()["kept"]["damaged"] > 0, 30, f"{node.name} to notice the damage")
+    cl.wait_for(lambda: any(int(path.stem) >= index for path in (node.raft_dir / node.name).glob("*.snap")), 10,
+                f"a snapshot on {node.name}")
+
+
+def wait_all_payloads(*nodes):
+    for n in nodes:
+        cl.wait_for(lambda: (n.try_status() or {}).get("unsafe_head") and old_state.oldest_retained(n) == 1, 30,
+                    f"{n.name} to have all payloads")
+
+
+@scenario(**LARGE_BLOCKS)
+def noticed_log_damage_prevents_no_start(s):
+    """During a halt, two members notice damage in entries that the third lacks, and are killed. They start again, and
+    the third catches up."""
+    lead = s.c.wait_sequencer()
+    follower, lagging = s.others(lead)
+    lagging.kill_tree()
+    s.wait_moving(4)
+    lead.ctl("halt", "--reason", "a test", "--yes", code=None)
+    cl.wait_for(lambda: follower.status()["halt"], 10, "the halt")
+    for n, index in ((lead, damage_block(lead, -1, IN_BODY)), (follower, damage_block(follower, -2, IN_HEADER))):
+        wait_covered(n, index)
+    lead.kill_tree()
+    follower.kill_tree()
+    for n in s.c.nodes:
+        s.start(n)
+    cl.wait_for(lambda: (lagging.try_status() or {}).get("halt"), 30, "the third member to catch up")
+    wait_all_payloads(*s.c.nodes)
+    s.c.wait_leader().ctl("resume")
+    wait_acknowledged(s, timeout=60)
+    assert not replaced(s) and not any("log tail is lost" in n.log_text() for n in s.c.nodes)
+
+
+@scenario(**LARGE_BLOCKS)
+def a_new_cluster_is_forced_from_a_damaged_log(s):
+    """The only survivor has noticed damage in its log. backup, restore and force-new-cluster accept its storage, and
+    the damaged payload is not lost, because it was still in memory."""
+    s.wait_moving(4)
+    node = s.c.wait_sequencer()
+    node.ctl("halt", "--reason", "a test", "--yes")
+    head, storage, backup = s.c.head(), node.raft_dir / node.name, str(s.c.dir / "backup")
+    for n in s.others(node):
+        n.kill_tree()
+    wait_covered(node, damage_block(node, -3, IN_HEADER))
+    assert node.stop() == 0
+    assert "checked" in node.ctl("backup", str(storage), backup)
+    assert f"ends at block {head}" in node.ctl("force-new-cluster", str(storage), "--dry-run")
+    storage.rename(s.c.dir / "aside")
+    node.ctl("restore", backup, str(storage))
+    node.ctl("force-new-cluster", str(storage), "--yes")
+    s.start(node)
+    wait_all_payloads(node)
+    assert node.status()["unsafe_head"]["number"] == head
 
 
 @scenario(kinds={2: WitnessNode}, block_time_ms=100, flags=[*SHORT_LOG, "--raft.keep-bytes=50000000"])

@@ -267,6 +267,7 @@ struct retention_status retention_poll_status(struct storage *s)
                                            .lost_number = r->lost_number,
                                            .evicted_number = r->evicted_number,
                                            .damaged_total = r->damaged_total,
+                                           .log_damaged_total = r->log_damaged_total,
                                            .block_bytes = r->index.block_bytes,
                                            .file_bytes = retained_index_bytes(&r->index),
                                            .quarantine_bytes = retained_index_quarantine_bytes(&r->index, &r->policy),

@@ -56,15 +56,16 @@ struct retention_status {
     /* The highest block number that was lost since the last poll, through deletion, truncation or a failed read. It is
      * 0 if none was. */
     uint64_t lost_number;
-    uint64_t evicted_number;   /* The highest needed block evicted for lack of space since the start, or 0. */
-    uint64_t damaged_total;    /* The number of reads and verifications that found damage. */
-    uint64_t block_bytes;      /* The size of all indexed blocks, including those in the log. */
-    uint64_t file_bytes;       /* The size of the retained files, which the cap limits. */
-    uint64_t quarantine_bytes; /* The size of the files that are retained only for quarantined blocks. */
-    uint64_t cap_bytes;        /* The effective cap: policy.max_bytes, or less if free space is short. */
-    uint64_t step_bytes;       /* The usual size of a file, and thus of one eviction. */
-    bool is_loading;           /* The files are still being scanned for blocks after a start. */
-    bool is_writing;           /* A block from retention_store_block is still waiting to be written. */
+    uint64_t evicted_number;    /* The highest needed block evicted for lack of space since the start, or 0. */
+    uint64_t damaged_total;     /* The number of reads and verifications that found damage. */
+    uint64_t log_damaged_total; /* How many of those found it in a segment that is still part of the log. */
+    uint64_t block_bytes;       /* The size of all indexed blocks, including those in the log. */
+    uint64_t file_bytes;        /* The size of the retained files, which the cap limits. */
+    uint64_t quarantine_bytes;  /* The size of the files that are retained only for quarantined blocks. */
+    uint64_t cap_bytes;         /* The effective cap: policy.max_bytes, or less if free space is short. */
+    uint64_t step_bytes;        /* The usual size of a file, and thus of one eviction. */
+    bool is_loading;            /* The files are still being scanned for blocks after a start. */
+    bool is_writing;            /* A block from retention_store_block is still waiting to be written. */
 };
 struct retention_status retention_poll_status(struct storage *s);
 

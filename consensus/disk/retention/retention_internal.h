@@ -23,7 +23,7 @@ struct retention {
     bool has_policy, is_stopping;
     uint64_t free_bytes;
     /* The counters that retention_poll_status reports. See struct retention_status. */
-    uint64_t lost_number, evicted_number, changes, damaged_total;
+    uint64_t lost_number, evicted_number, changes, damaged_total, log_damaged_total;
     struct retention_read reads[RETENTION_READS_MAX]; /* Queued reads. The first reads_done of them are complete. */
     unsigned read_count, reads_done;
     struct entry *writes[RETENTION_WRITES_MAX];

@@ -87,6 +87,8 @@ bool retention_note_damage(struct retention *r, uint64_t serial, const struct re
         retention_note_loss(r, item->number);
     }
     r->damaged_total++;
+    if (f->log_first != 0)
+        r->log_damaged_total++;
     wake_loop(r);
     return true;
 }

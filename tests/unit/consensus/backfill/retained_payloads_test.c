@@ -21,11 +21,12 @@ static struct {
     struct rewind rewind;
 } node;
 static uint64_t now_ms, next_index;
+static struct entry *entry_in_memory;
 static struct {
     bool has[NUMBERS];
     struct retention_status state;
     struct retention_policy rule;
-    unsigned stored, reads;
+    unsigned stored, reads, snapshots;
 } disk;
 static struct {
     uint64_t id, number;
@@ -45,7 +46,13 @@ struct driver_view core_view(const struct core *core)
 struct entry *driver_entry_at(const struct driver *d, uint64_t index)
 {
     (void)d, (void)index;
-    return NULL;
+    return entry_in_memory;
+}
+
+void driver_log_damaged(struct driver *d, uint64_t at_ms)
+{
+    (void)d, (void)at_ms;
+    disk.snapshots++;
 }
 
 void retention_set_policy(struct storage *s, const struct retention_policy *rule)
@@ -432,6 +439,24 @@ static void an_adoption_leaves_the_payloads_below_it(void **state)
     assert_int_equal(retained_first_to_report(&node.core, &node.backfill), 6);
 }
 
+static void log_damage_causes_a_snapshot_and_a_new_copy(void **state)
+{
+    (void)state;
+    enter_level_3();
+    disk.state.damaged_total++;
+    lose(5, 5);
+    assert_int_equal(disk.snapshots, 0);
+    entry_in_memory = make_entry(28, 1, 1);
+    disk.state.log_damaged_total++;
+    lose(28, 28);
+    tick(1);
+    entry_unref(entry_in_memory);
+    entry_in_memory = NULL;
+    assert_int_equal(disk.snapshots, 1);
+    assert_int_equal(disk.stored, 1);
+    assert_true(disk.has[28]);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -449,6 +474,7 @@ int main(void)
         TEST(from_level_3_on_a_snapshot_has_the_block_index_and_the_head),
         TEST(the_parts_of_a_snapshot_must_match),
         TEST(an_adoption_leaves_the_payloads_below_it),
+        TEST(log_damage_causes_a_snapshot_and_a_new_copy),
     };
     return cmocka_run_group_tests_name("kept_blocks", tests, NULL, NULL);
 }

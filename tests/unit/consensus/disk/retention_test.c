@@ -367,6 +367,7 @@ static void damage_is_found_without_a_reader(void **state)
     for (uint64_t number = 2; number <= 41; number++)
         assert_int_equal(is_indexed(f, number), number != 10 && number != 37 && (number < 16 || number > 22));
     assert_int_equal(retention_poll_status(f->storage).damaged_total, 3);
+    assert_int_equal(retention_poll_status(f->storage).log_damaged_total, 1);
 }
 
 /* ---- damage in the log ---- */
@@ -452,6 +453,16 @@ static void a_log_that_ends_before_the_snapshot_keeps_its_payloads(void **state)
     assert_starts_without(f, 39, 40);
 }
 
+/* Replay, exports and the requests of peers all read in this way. */
+static void a_read_reports_damage_in_the_log(void **state)
+{
+    struct fixture *f = fill(state);
+    damage(f, 38, IN_HEADER);
+    damage(f, 39, IN_BODY);
+    assert_lacks(f, 38, 39);
+    assert_int_equal(retention_poll_status(f->storage).log_damaged_total, 2);
+}
+
 static void covered_damage_hides_no_lost_log_tail(void **state)
 {
     struct fixture *f = fill_log(state, 39, 1);
@@ -531,6 +542,7 @@ int main(void)
         TEST(damage_is_found_without_a_reader),
         TEST(only_damage_that_the_snapshot_covers_is_tolerated),
         TEST(a_log_that_ends_before_the_snapshot_keeps_its_payloads),
+        TEST(a_read_reports_damage_in_the_log),
         TEST(covered_damage_hides_no_lost_log_tail),
         TEST(a_segment_that_the_snapshot_covers_may_be_short_or_missing),
         TEST(a_segment_with_a_later_entry_must_exist),

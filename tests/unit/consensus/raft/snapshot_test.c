@@ -108,6 +108,34 @@ static void the_first_entry_alone_gets_none(void **state)
     end(w);
 }
 
+static void finish_snapshot(struct world *w, uint64_t index)
+{
+    struct snapshot *s = w->written;
+    assert_true(s != NULL && s->index == index);
+    w->written = NULL;
+    driver_snapshot_durable(w->driver, w->now, s);
+}
+
+static void damage_causes_snapshots_until_one_covers_the_log(void **state)
+{
+    (void)state;
+    uint64_t index, term;
+    struct world *w = start(1, 0);
+    settle(w);
+    assert_false(snapshots_after(w, 1));
+    struct entry *e = entry_new(ENTRY_COMMAND, 0, 1);
+    memset(entry_payload(e), 1, 1);
+    assert_int_equal(driver_propose(w->driver, w->now, e, &index, &term), 0);
+    driver_log_damaged(w->driver, w->now);
+    settle(w);
+    finish_snapshot(w, index - 1);
+    finish_snapshot(w, index);
+    driver_log_damaged(w->driver, w->now);
+    assert_null(w->written);
+    assert_false(snapshots_after(w, 1));
+    end(w);
+}
+
 /* ---- the disk ---- */
 
 static struct storage_event save(struct fixture *f, uint64_t index, size_t len)
@@ -220,9 +248,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
-        cmocka_unit_test(it_is_tried_again_later),         cmocka_unit_test(a_quiet_log_gets_its_snapshot),
-        cmocka_unit_test(the_first_entry_alone_gets_none), T(the_log_goes_on_without_it),
-        T(an_old_log_file_frees_space_for_the_next),       T(the_next_log_file_frees_space_for_a_snapshot),
+        cmocka_unit_test(it_is_tried_again_later),
+        cmocka_unit_test(a_quiet_log_gets_its_snapshot),
+        cmocka_unit_test(the_first_entry_alone_gets_none),
+        T(the_log_goes_on_without_it),
+        T(an_old_log_file_frees_space_for_the_next),
+        T(the_next_log_file_frees_space_for_a_snapshot),
+        cmocka_unit_test(damage_causes_snapshots_until_one_covers_the_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
