@@ -24,19 +24,23 @@ static int exit_code_of_storage(int rc)
     }
 }
 
-/* Returns the sentences that tell the operator how to fix the error, or "". */
+/* Returns the sentences that tell the operator how to fix the error, or "". A condition comes before its action,
+ * because events quote only the beginning of a long message. */
 static const char *find_advice(int rc)
 {
     switch (rc) {
     case OC_ECORRUPT:
-        return ". Without its old data this server must not vote: empty the directory and start it. The leader "
-               "then adds it again";
+        return ". Without its old data this server must not vote. Only if the other members have a leader, move the "
+               "directory aside and start this server, which the leader then adds again. Otherwise keep the directory, "
+               "which may have the only copy of some blocks, and start the other members. If they cannot form a "
+               "quorum, follow docs/emergencies.md#permanent-quorum-loss";
     case -EACCES:
     case -EPERM:
         return ". All of it must belong to the user of this process. For the package's service, that is op-conductor. "
                "In a container, set fsGroup, or run it as the owner of the volume";
     case -EROFS:
-        return ". If a service runs this, add the directory to its ReadWritePaths=";
+        return ". The kernel may have remounted the file system read-only after a disk error: check dmesg. "
+               "Otherwise, if a service runs this, add the directory to its ReadWritePaths=";
     default:
         return "";
     }
@@ -44,7 +48,7 @@ static const char *find_advice(int rc)
 
 int storage_error_report(const char *dir, const char *what, int rc, const char *text)
 {
-    char reason[STORAGE_TEXT_SIZE + 256];
+    char reason[STORAGE_TEXT_SIZE + 512];
     const char *message = what;
     if (rc == OC_ECORRUPT)
         message = "The raft storage is damaged";

@@ -52,8 +52,8 @@ static void restart_with_empty_storage(struct core *core)
 {
     int rc = storage_set_aside(core->storage);
     if (rc != 0)
-        LOG_CRIT("The other members are in a different cluster, and this server's storage cannot be renamed: empty the "
-                 "storage directory",
+        LOG_CRIT("The other members are in a different cluster, and this server's storage cannot be renamed. Its log "
+                 "has no blocks, so it is safe to move the files in the storage directory aside and start it again",
                  LOG_S("dir", core->config.storage_dir), LOG_E(rc));
     else
         formation_report(core, core->config.common.server_id,

@@ -277,7 +277,9 @@ int backup_restore(const char *from, const char *dir, bool is_dry_run)
     struct copy c = {.from = from, .is_restore = true, .is_dry_run = is_dry_run};
     int code = run(&c, dir);
     if (code == EXIT_DONE && is_dry_run)
-        printf("This was a dry run: nothing was changed. A restore needs %s to be missing or empty.\n", c.to);
+        printf("This was a dry run: nothing was changed. A restore needs %s to be missing or empty. If it has files, "
+               "move it aside and keep it, because it may have newer blocks than the backup.\n",
+               c.to);
     else if (code == EXIT_DONE)
         printf("%s is restored. The server may have voted since the backup, so it must rejoin as a new member.\n"
                "If its cluster still has a quorum, start the server. The leader adds it again; with "

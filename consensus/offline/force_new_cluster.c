@@ -52,8 +52,9 @@ static int find_members(struct force *f)
     if (f->self != NULL)
         return EXIT_DONE;
     fprintf(stderr,
-            "%s: server %s is not a member of the cluster in its log: use another server, or form a new cluster with "
-            "--raft.bootstrap on an empty directory\n",
+            "%s: server %s is not a member of the cluster in its log: use another server. Only if no member's storage "
+            "or backup is left, move this directory aside and form a new cluster with --raft.bootstrap, which starts "
+            "without the blocks in this log\n",
             f->dir, f->identity->name);
     return EXIT_NOT_DONE;
 }
@@ -81,7 +82,8 @@ static bool ask_confirmation(const struct force *f)
 {
     fprintf(stderr,
             "This makes %s the only member of a new cluster. Blocks that only the other members have are lost. Those "
-            "members can only come back with empty storage directories. Choose the server with the newest log.\n",
+            "members can only come back without their storage, but keep it until the new cluster has the newest "
+            "blocks. Choose the server with the newest log.\n",
             f->identity->name);
     if (!isatty(STDIN_FILENO)) {
         fprintf(stderr, "Cannot ask for confirmation without a terminal: add --yes to confirm.\n");
@@ -128,8 +130,8 @@ static int run(struct force *f, enum offline_mode mode)
         return offline_fail(f->dir, "cannot write the new configuration", rc);
     record_event(f);
     printf(
-        "%s is the only member of a new cluster, which is paused. Start it, then stop the other members and empty "
-        "their storage.\n%s\n"
+        "%s is the only member of a new cluster, which is paused. Start it. Once it leads and its op-node has the "
+        "newest blocks, stop the other members and move their storage aside.\n%s\n"
         "Then start the other members. Unless they are in --raft.initial-members, add them (conductorctl add-voter).\n",
         f->identity->name,
         state_orders(f->log.state)->halt.kind != HALT_NONE

@@ -192,6 +192,20 @@ def a_new_cluster_is_forced_from_a_damaged_log(s):
     assert node.status()["unsafe_head"]["number"] == head
 
 
+@scenario(**LARGE_BLOCKS)
+def log_damage_without_a_snapshot_is_refused(s):
+    """A stopped member's log is damaged. It does not start, and says when it is safe to give up its storage."""
+    s.wait_moving(6)
+    node = s.others(s.c.wait_sequencer())[0]
+    assert node.stop() == 0
+    damage_block(node, 0, IN_BODY)
+    s.start(node)
+    assert node.process.wait(20) == 78
+    said = next(line for line in node.log_text().splitlines() if "Application failed" in line)
+    assert "Only if the other members have a leader, move the directory aside" in said, said
+    assert "#permanent-quorum-loss" in said, said
+
+
 @scenario(kinds={2: WitnessNode}, block_time_ms=100, flags=[*SHORT_LOG, "--raft.keep-bytes=50000000"])
 def one_sequencer_beside_a_witness(s):
     """One op-node cannot move the safe mark, but it silences the alarm about the cap. Removing it has a cost."""
