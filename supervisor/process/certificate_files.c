@@ -3,6 +3,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/config/jwt_secret.h"
 #include "supervisor/process/sealed_file.h"
 
 #include <errno.h>
@@ -46,7 +47,7 @@ static int append(struct pem_buffer *buffer, const char *flag, const char *path,
                  buffer->limit);
     else if (rc < 0)
         snprintf(error, error_size, "cannot read %s of --%s: %s%s", path, flag, err_text(rc),
-                 rc == -EACCES ? "; it must belong to the user of op-conductor" : "");
+                 rc == -EACCES ? "; it must belong to " CONDUCTOR_USER_TEXT : "");
     if (rc < 0)
         return rc;
     *ret_bytes = (uint32_t)st.st_size;

@@ -14,7 +14,7 @@ FULL_DISK_BYTES = 200 << 20  # more than three segments
 FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
 EXT4_IOC_SHUTDOWN = 0x8004587D
 SHUTDOWN_NO_FLUSH = 2
-WAY_BACK = "empty the directory and start it"
+WAY_BACK = "Only if the other members have a leader, move the directory aside"
 
 
 class SmallDisk:

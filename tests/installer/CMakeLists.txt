@@ -21,6 +21,7 @@ oc_add_installer_test(deploy_rules)
 oc_add_installer_test(typed_files)
 oc_add_installer_test(other_distribution)
 oc_add_installer_test(resume_advice)
+oc_add_installer_test(uninstall)
 add_test(NAME installer.pages COMMAND python3 -B ${CMAKE_SOURCE_DIR}/tests/vm/pages.py)
 set_tests_properties(installer.pages PROPERTIES TIMEOUT 60 LABELS no_cluster)
 add_test(NAME installer.deploy_replacement

@@ -251,7 +251,7 @@ def damaged_files_where_the_cluster_was_formed(s):
     flip_a_bit(first)
     s.start(first, bootstrap=True)
     cl.wait_for(lambda: not first.running(), 10, "the damaged files to be refused")
-    assert "empty the directory and start it" in first.log_text()
+    assert "Only if the other members have a leader, move the directory aside" in first.log_text()
 
     def repair():
         shutil.rmtree(first.raft_dir / first.name)

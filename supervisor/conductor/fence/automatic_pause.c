@@ -150,6 +150,6 @@ struct resume_answer fence_answer_resume(const struct fence *fence, const struct
         .refusal = old_cluster_runs(f)
                        ? "other servers of this server's old cluster are running: add this server there "
                          "(conductorctl add-voter). Only if that cluster has lost its majority for good, "
-                         "stop them and empty their storage directories"
+                         "stop them and move their storage aside"
                        : NULL};
 }

@@ -191,6 +191,8 @@ static void an_old_log_file_frees_space_for_the_next(void **state)
     struct fixture *f = *state;
     fixture_run(f);
     fixture_append(f, 2, 1, 100);
+    for (int i = 0; i < 500 && files_count(f, "segment.tmp") == 0; i++)
+        usleep(10000);
     usleep(100000); /* the next file is made ready */
     assert_int_equal(files_count(f, "segment.tmp"), 1);
     struct rlimit before = limit_files(60 << 10); /* too little for another whole one */
