@@ -80,7 +80,7 @@ member_set undo_rewind_allow_descendant(const struct head_input *in, const struc
         return ALL_MEMBERS;
     if (is_any_on_chain(in))
         return 0;
-    return reason == REWIND_OPERATOR ? ALL_MEMBERS : find_evidence(in, block, reason, 0);
+    return find_evidence(in, block, reason, 0);
 }
 
 bool undo_rewind_may_be_orphaned(const struct block_index *index, const struct block_id *block)

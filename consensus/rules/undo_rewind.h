@@ -14,8 +14,8 @@
  *    not speak against replacements, because L1 can return to the origins of a safe block without its batch. Neither
  *    sign says anything about blocks that were discarded as invalid, by derivation or by an operator, because those
  *    never lost their origins.
- * 3. By an operator, if no block has replaced it yet: no evidence is needed. No op-node has the operator's head, so
- *    the chain could not continue, and no block is lost.
+ *
+ * That no op-node reports the head which an operator chose is no evidence. The one that has it may be restarting.
  *
  * Without evidence the chain stalls, and the recovery advice names the op-nodes' head (RECOVERY_DIVERGED). */
 #ifndef OC_CONSENSUS_RULES_UNDO_REWIND_H

@@ -12,7 +12,7 @@
  * The model assumes:
  *  1. Members do not lie, Raft works, and at most one member sees a fork of L1 that is not canonical.
  *  2. L1 does not leave the fork of OLD again. l1_evidence.pml covers reports that are outdated by a further reorg.
- * The model says nothing about progress, or about an operator's head that no op-node has. */
+ * The model says nothing about progress. Blocks that an operator has discarded follow the rules for invalid ones. */
 
 #define VOTERS 3
 #define BUILDER 0

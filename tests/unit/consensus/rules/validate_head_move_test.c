@@ -208,7 +208,9 @@ static void what_undoes_a_rewind_without_replacements(void **state)
         enum sign sign;
         uint64_t own_head, new_head; /* 0: the head stays */
     } rows[] = {
-        {REWIND_OPERATOR, NOTHING, HEAD_BLOCK, HEAD_BLOCK},
+        {REWIND_OPERATOR, NOTHING, HEAD_BLOCK, 0},
+        {REWIND_OPERATOR, ORIGIN_ON_L1, HEAD_BLOCK, 0},
+        {REWIND_OPERATOR, DERIVED_ANEW, HEAD_BLOCK, 115},
         {REWIND_OPERATOR, NOTHING, 111, 0},
         {REWIND_OPERATOR, NOTHING, 105, 0},
         {REWIND_L1_REORG, NOTHING, HEAD_BLOCK, 0},
