@@ -104,13 +104,16 @@ static bool load_install(struct load *l)
         snprintf(l->error, sizeof l->error, "%s", problem);
         return false;
     }
+    n->expires_with_ca = certificates_expire_with_ca(l->certificates);
     int64_t days = (certificates_expire_s(l->certificates) - now_s) / TLS_DAY_S;
     /* An expired or not yet valid certificate is accepted only if the worker has no unexpired one. The worker then uses
      * it until it is renewed. */
     if (problem != NULL)
         LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
     else if (tls_needs_renewal(certificates_expire_s(l->certificates), now_s))
-        LOG_WARN("The certificate expires soon: renew it", LOG_I("days", days));
+        LOG_WARN(n->expires_with_ca ? "The CA of the certificate expires soon: rotate the CA"
+                                    : "The certificate expires soon: renew it",
+                 LOG_I("days", days));
     n->certificate_expires_s = certificates_expire_s(l->certificates);
     /* Every reload sends the files again, even if they are unchanged. The digest avoids reinstalling them, because
      * installing certificates replaces all peer connections, which can lose the forwarded calls on them. */

@@ -64,6 +64,7 @@ struct node {
 
     /* Written by load_certificates.c. */
     int64_t certificate_expires_s;   /* The expiry of the mTLS certificate in Unix time, or 0 without TLS. */
+    bool expires_with_ca;            /* That is also when a CA in its chain expires. */
     uint8_t certificates_digest[32]; /* The SHA-256 of the certificate files in use. */
 
     /* Written by node_callbacks.c. */

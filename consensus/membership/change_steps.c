@@ -39,7 +39,7 @@ static int check_hello(struct core *core, struct member_changes *changes, const 
         return change_job_fail(
             changes, OC_ECONFLICT,
             "server %.100s belongs to another cluster: if that one sequences, add this server there. Only if "
-            "not, stop that server and empty its storage directory",
+            "not, stop that server and move its storage directory aside",
             hello->name);
     job->target_id = hello->raft_id;
     job->step = STEP_DECIDE;
@@ -76,15 +76,24 @@ static int probe(struct core *core, struct member_changes *changes)
 
 /* ---- changing the configuration ---- */
 
+static bool has_hung_disk(const struct core *core, uint64_t id)
+{
+    struct msg_status_report report;
+    uint64_t age_ms;
+    return peers_get_status_report(core->peers, id, clock_mono_ms(), &report, &age_ms) &&
+           status_report_disk_hangs(&report);
+}
+
 /* Returns a bit mask of the live members: this server, and the connected members that have been in contact since
- * `since_ms`. Bit i stands for conf->members[i]. */
+ * `since_ms`. One whose disk hangs still answers, but stores nothing, so it is left out. Bit i stands for
+ * conf->members[i]. */
 static uint32_t find_alive(const struct core *core, const struct membership *conf, uint64_t since_ms)
 {
     uint32_t alive = 0;
     for (unsigned i = 0; i < conf->count; i++) {
         uint64_t id = conf->members[i].id;
         bool is_in_contact = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
-        if (is_in_contact || id == core->raft_id)
+        if ((is_in_contact || id == core->raft_id) && !has_hung_disk(core, id))
             alive |= UINT32_C(1) << i;
     }
     return alive;

@@ -182,6 +182,7 @@ void frame_write_report(struct layout *l, const struct frame_report *report)
     attempt_fields(l, &r.report.attempt);
     incident_fields(l, &r.report.incident);
     shadow_fields(l, &r.report.shadow);
+    u64(l, &r.report.has_published_nothing);
 }
 
 static void replace_unknown_values(struct msg_status_report *r)
@@ -249,6 +250,9 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.shadow;
     if (len >= end)
         shadow_fields(&l, &ret->report.shadow);
+    end += sizeof ret->report.has_published_nothing;
+    if (len >= end)
+        u64(&l, &ret->report.has_published_nothing);
     replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
     if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)

@@ -35,12 +35,22 @@ void driver_note_entries_queued(struct driver *d, uint64_t first_index)
 {
     if (d->raft.last_stored + 1 >= first_index)
         d->disk.began_ms = max_u64(d->now_ms, d->vote.end_ms);
+    d->disk.has_pending_entries = true;
+}
+
+/* A follower whose disk hangs falls behind until the leader sends it a snapshot. That must not restart the timing. */
+void driver_note_install_queued(struct driver *d)
+{
+    if (!d->disk.has_pending_entries && d->snapshot.installing == NULL)
+        d->disk.began_ms = d->now_ms;
+    d->disk.has_pending_entries = false;
 }
 
 /* Entries that become durable together were written as one batch. The batch counts as one write, because the leader
  * waited that long for each of its entries. */
-void driver_note_entries_written(struct driver *d)
+void driver_note_entries_written(struct driver *d, uint64_t last_index)
 {
+    d->disk.has_pending_entries = last_index < d->log.last;
     add_write(d, d->now_ms > d->disk.began_ms ? d->now_ms - d->disk.began_ms : 0);
     d->disk.began_ms = d->now_ms; /* The next write begins when the previous one ends. */
 }
@@ -52,10 +62,11 @@ uint64_t driver_disk_ms(const struct driver *d, uint64_t now_ms)
     qsort(sorted_ms, DISK_WRITE_SAMPLES, sizeof *sorted_ms, compare_shortest_first);
     const bool has_recent_write = now_ms <= d->disk.measured_ms + LIMIT_DISK_SAMPLE_AGE_MS;
     const uint64_t median_ms = has_recent_write ? sorted_ms[DISK_WRITE_SAMPLES / 2] : 0;
-    const bool is_writing = d->snapshot.installing == NULL && d->raft.last_stored < d->log.last;
-    if (is_writing && now_ms > d->disk.began_ms)
-        return max_u64(median_ms, now_ms - d->disk.began_ms);
-    return median_ms;
+    const uint64_t pending_ms = saturating_sub(now_ms, d->disk.began_ms);
+    /* A snapshot is much larger than a vote, so its write counts only once it hangs. */
+    const bool counts =
+        d->snapshot.installing != NULL ? pending_ms > LIMIT_DISK_HANG_MS : d->raft.last_stored < d->log.last;
+    return counts ? max_u64(median_ms, pending_ms) : median_ms;
 }
 
 void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms)

@@ -229,6 +229,7 @@ struct driver {
         uint64_t measured_ms;                 /* When the last write completed. */
         uint64_t began_ms;                    /* When the write of the oldest pending entry began. */
         uint64_t vote_write_ms;               /* The duration of the last write of the term and vote. */
+        bool has_pending_entries;
     } disk;
 };
 
@@ -426,7 +427,8 @@ uint64_t driver_last_needed_index(const struct driver *d, uint64_t term);
 
 /* Reports that the entries from first_index on are about to be queued for the disk. */
 void driver_note_entries_queued(struct driver *d, uint64_t first_index);
-void driver_note_entries_written(struct driver *d);
+void driver_note_entries_written(struct driver *d, uint64_t last_index);
+void driver_note_install_queued(struct driver *d);
 /* Returns the write latency of the slowest voter whose vote an election is likely to need. */
 uint64_t driver_voters_disk_ms(const struct driver *d);
 /* Returns the minimum time that the current election is given before this server starts another. */

@@ -140,6 +140,7 @@ void driver_install_snapshot(struct driver *d, struct snapshot *s)
     /* The leader's snapshot supersedes a snapshot of this server's own state that is still being written. */
     snapshot_unref(d->snapshot.taking);
     d->snapshot.taking = NULL;
+    driver_note_install_queued(d);
     d->snapshot.installing = s;
     logcache_reset(&d->log, s->index + 1);
     d->io.save_snapshot(d->io.ctx, s, s->index + 1, true);

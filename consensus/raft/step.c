@@ -167,7 +167,7 @@ void driver_entries_durable(struct driver *d, uint64_t now_ms, uint64_t index)
         index = d->log.last;
     if (index <= d->raft.last_stored)
         return;
-    driver_note_entries_written(d);
+    driver_note_entries_written(d, index);
     event.persisted_entries.index = index;
     driver_step_or_fail(d, &event, "entries durable");
     driver_note_durable(d, driver_term_of(d, index), index);

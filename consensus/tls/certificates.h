@@ -32,6 +32,8 @@ void certificates_free(struct certificates *c);
 
 /* Returns the earliest expiry in this server's certificate chain, including the CA, as Unix time. */
 int64_t certificates_expire_s(const struct certificates *c);
+/* Returns whether that is when a CA in the chain expires. */
+bool certificates_expire_with_ca(const struct certificates *c);
 /* Returns NULL if this server's whole certificate chain is valid at now_s, or else a description of the problem. */
 const char *certificates_check_time(const struct certificates *c, int64_t now_s);
 

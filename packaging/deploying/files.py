@@ -73,6 +73,7 @@ class Release:
         done = subprocess.run([program, "pki", *words], capture_output=True, text=True, timeout=CALL_TIMEOUT_S)
         if done.returncode != 0:
             raise Failure(done.stderr.strip())
+        print(done.stderr, end="", flush=True)
 
 
 def end_last_line(path: pathlib.Path) -> None:

@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is suspected of not publishing its blocks"
-          description: "While it led, no follower received its blocks by gossip. Check its signer and its peers before it leads again."
+          description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
           runbook: docs/runbooks.md#opconductorpublishingsuspected
 
       - alert: OpConductorEmptyBlocks
@@ -378,7 +378,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The mTLS certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
-          description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files. No restart is needed."
+          description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
           runbook: docs/runbooks.md#opconductorcertificateexpires
 
       - alert: OpConductorRpcCertificateExpires

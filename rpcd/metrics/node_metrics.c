@@ -402,7 +402,7 @@ static void put_failover(struct text *out, const struct page_consensus *p, const
                       self != leader && heads_gossip(p, self) == GOSSIP_MISSING);
     metrics_put_gauge(out, "op_conductor_publishing_suspected",
                       "1 while this node is suspected of not publishing its blocks as leader.",
-                      self->report.failover.suspected_term != 0);
+                      self->report.has_published_nothing != 0);
     metrics_put_gauge(out, "op_conductor_empty_blocks",
                       "Consecutive empty blocks of the leader, if its transaction pool has grown meanwhile.",
                       is_sequencing ? leader->report.failover.empty_blocks : 0);

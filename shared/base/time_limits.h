@@ -263,6 +263,8 @@ static inline uint64_t limit_status_calls_ms(uint64_t status_ms)
 
 /* The measured write time of a disk stays valid for this long after the disk's last write. */
 #define LIMIT_DISK_SAMPLE_AGE_MS LIMIT_L1_NOTICE_MS
+/* A disk hangs once a write has been outstanding for this long. Operators' commands then stop counting on its node. */
+#define LIMIT_DISK_HANG_MS LIMIT_NO_BLOCK_MS
 /* Each failed election doubles the timeout of the next one, at most this many times. */
 #define LIMIT_ELECTION_DOUBLINGS 3
 

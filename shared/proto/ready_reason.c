@@ -31,6 +31,7 @@ const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
         [READY_OTHER_CHAIN] = {"other_chain", "on another chain", "op-node follows another chain"},
         [READY_SHARED_NODE] = {"shared_node", "shares its op-node", "another member has the same op-node"},
         [READY_DRAINED] = {"drained", "drained", "drained by an operator"},
+        [READY_DISK_HANGS] = {"disk_hangs", "disk hangs", "a write to the Raft log does not finish"},
         [READY_NO_RPC] = {"no_rpc", "rpcd down", "rpcd is down, keeps exiting or cannot reach consensus"},
     };
     return &table[reason < READY_REASON_COUNT ? reason : READY_UNKNOWN];

@@ -31,6 +31,9 @@ enum ready_reason {
     READY_OTHER_CHAIN,     /* op-node follows another chain. */
     READY_SHARED_NODE,     /* Another member uses the same op-node. */
     READY_DRAINED,         /* The node is drained, but otherwise ready. */
+    /* This reason is not sent, because it would mask those that evidence depends on. The receiver derives it with
+     * status_report_readiness. */
+    READY_DISK_HANGS,
     READY_REASON_COUNT
 };
 

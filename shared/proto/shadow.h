@@ -9,6 +9,9 @@
 #define SHADOW_HALT_TEXT                                                                                               \
     "the Go op-conductor is in charge, so this cluster cannot halt the chain. Call conductor_pause on every Go "       \
     "conductor, then admin_stopSequencer on the active op-node"
+#define SHADOW_MANUAL_TEXT "If that cannot be repaired, see 'If a switch is not possible' in migrate.md"
+/* Go stores only its head, so it can give an op-node this many blocks. */
+#define SHADOW_GO_BLOCKS 1
 
 /* What one node does with op-node's calls. In every mode but SHADOW_OFF, the conductor sends op-node no command, and
  * forwards the calls other than commits to the Go conductor. */

@@ -76,6 +76,9 @@ struct msg_status_report {
     struct attempt_report attempt;
     struct incident_report incident;
     struct shadow_report shadow; /* Consensus sets this field, from rpcd's report. */
+    /* When this node last led, no follower received its blocks by gossip, and its op-node has not restarted since. This
+     * is only shown to operators, and no decision depends on it. */
+    uint64_t has_published_nothing;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
@@ -101,6 +104,17 @@ static inline enum pause_state status_report_pause_state(const struct msg_status
     if (r->reason == READY_STOPPED || r->reason == READY_WITNESS)
         return PAUSE_STATE_INACTIVE;
     return PAUSE_STATE_RESUMED;
+}
+
+static inline bool status_report_disk_hangs(const struct msg_status_report *r)
+{
+    return r->disk_ms >= LIMIT_DISK_HANG_MS;
+}
+
+/* Returns the sender's readiness reason as operators and their commands see it. */
+static inline enum ready_reason status_report_readiness(const struct msg_status_report *r)
+{
+    return status_report_disk_hangs(r) ? READY_DISK_HANGS : (enum ready_reason)r->reason;
 }
 
 static inline bool status_report_has_stale_head(const struct msg_status_report *r)

@@ -112,6 +112,7 @@ struct page_consensus {
     uint64_t disk_bytes;
     uint64_t disk_ms;               /* The recent duration of a durable write to the Raft log. */
     uint64_t certificate_expires_s; /* When this node's mTLS certificate expires, in Unix time, or 0 without mTLS. */
+    uint64_t expires_with_ca;       /* That is also when a CA in its chain expires. */
     uint64_t tls_refused_total;     /* The connections of other conductors that were refused for a TLS reason. */
     uint64_t level, highest_level;  /* The cluster's feature level, and the highest one that this release supports. */
     struct halt halt;
@@ -119,6 +120,8 @@ struct page_consensus {
      * this. */
     uint64_t are_all_paused;
     char cancelled_switch[HALT_REASON_SIZE]; /* Why the last takeover or hand-back was cancelled, or "". */
+    /* How many of the newest blocks the working op-nodes of a quorum lack. Only a node with --shadow.go-rpc counts. */
+    uint64_t missing_blocks;
     uint64_t membership_version;
     uint8_t cluster_id[8];            /* The part of the cluster ID that is not secret. */
     char self_addr[SERVER_ADDR_SIZE]; /* This node's advertised consensus address. */
@@ -183,6 +186,7 @@ struct page_child {
     uint32_t restarts;
     uint32_t failures;       /* The number of unrequested exits and failed starts. */
     uint32_t is_stopped;     /* The child was stopped on request, and will not be restarted. */
+    uint64_t spawned_ms;     /* When the process was started, in CLOCK_MONOTONIC. */
     uint64_t resident_bytes; /* Set only for op-node. Workers publish their memory usage in their own pages. */
 };
 

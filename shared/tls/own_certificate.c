@@ -97,6 +97,8 @@ void tls_validity_narrow(struct tls_validity *valid, const X509 *certificate)
 {
     const int64_t begin_s = seconds_of(X509_get0_notBefore(certificate));
     const int64_t expire_s = seconds_of(X509_get0_notAfter(certificate));
+    if (valid->expire_s != INT64_MAX && expire_s <= valid->expire_s)
+        valid->expires_with_ca = true;
     valid->begin_s = begin_s > valid->begin_s ? begin_s : valid->begin_s;
     valid->expire_s = expire_s < valid->expire_s ? expire_s : valid->expire_s;
 }
@@ -104,7 +106,8 @@ void tls_validity_narrow(struct tls_validity *valid, const X509 *certificate)
 const char *tls_validity_check(const struct tls_validity *valid, int64_t now_s)
 {
     if (now_s > valid->expire_s)
-        return "the certificate has expired: renew it";
+        return valid->expires_with_ca ? "the CA of the certificate has expired: rotate the CA"
+                                      : "the certificate has expired: renew it";
     if (now_s < valid->begin_s)
         return "the certificate is not valid yet: check the clocks of this machine and of the CA's";
     return NULL;

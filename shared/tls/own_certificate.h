@@ -36,9 +36,11 @@ __attribute__((format(printf, 2, 3))) int tls_fail(char error[TLS_ERROR_SIZE], c
 /* The period during which every certificate of a set is valid, in Unix seconds. */
 struct tls_validity {
     int64_t begin_s, expire_s;
+    bool expires_with_ca; /* A CA of the set expires at that time, so a new certificate from it would not help. */
 };
-#define TLS_ALWAYS_VALID ((struct tls_validity){0, INT64_MAX})
+#define TLS_ALWAYS_VALID ((struct tls_validity){0, INT64_MAX, false})
 
+/* Adds a certificate to the set. The first is the own certificate, and the others are its CAs. */
 void tls_validity_narrow(struct tls_validity *valid, const X509 *certificate);
 /* Returns NULL if `now_s` lies within the validity period, and otherwise an error message. */
 const char *tls_validity_check(const struct tls_validity *valid, int64_t now_s);

@@ -264,7 +264,7 @@ void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t i
     op_node_on_process(&c->facts.node, up, incarnation);
     restart_node_on_process(c, up);
     if (up)
-        attempt_note_repair(&c->attempt);
+        attempt_note_new_op_node(&c->attempt);
     send_process_state(c);
     sequencer_on_process(&c->sequencer, up);
     decide_and_publish(c);

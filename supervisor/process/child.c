@@ -470,5 +470,6 @@ void child_fill_page(const struct child *c, struct page_child *ret)
         .restarts = c->incarnation > 0 ? c->incarnation - 1 : 0,
         .failures = c->failures,
         .is_stopped = !c->should_run && c->incarnation > 0,
+        .spawned_ms = c->spawned_ns / MS_NS,
     };
 }

@@ -73,7 +73,11 @@ static bool set_validity(X509 *cert, int days, const X509 *ca)
         return false;
     if (X509_time_adj_ex(X509_getm_notAfter(cert), days, 0, NULL) == NULL)
         return false;
-    return days > 0 || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1;
+    if (ca == NULL)
+        return true;
+    /* A certificate that outlasts its CA stops working on a date that neither doctor nor an alert could know. */
+    const bool ends_first = days > 0 && ASN1_TIME_compare(X509_get0_notAfter(cert), X509_get0_notAfter(ca)) <= 0;
+    return ends_first || X509_set1_notAfter(cert, X509_get0_notAfter(ca)) == 1;
 }
 
 /* Creates and signs a certificate. `ca` is NULL for a self-signed CA certificate. If `days` is 0, the certificate

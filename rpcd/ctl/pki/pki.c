@@ -2,11 +2,13 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pem_file.h"
 #include "shared/base/utf8.h"
+#include "shared/tls/expiry.h"
 
 #include <errno.h>
 #include <openssl/err.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret)
@@ -16,6 +18,22 @@ bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret)
         return true;
     fprintf(stderr, "conductorctl: the path of the directory is too long\n");
     return false;
+}
+
+/* Returns whether the CA can still issue a valid certificate, and warns if that would expire soon. */
+static bool check_expiry(const X509 *ca, const char *path)
+{
+    struct tm end;
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(ca), &end) != 1 || !tls_needs_renewal(timegm(&end), time(NULL)))
+        return true;
+    const bool is_valid = timegm(&end) > time(NULL);
+    fprintf(
+        stderr,
+        "conductorctl: %s: the CA %s %s on %d-%02d-%02d, and no certificate from it is valid after that. See 'Rotate "
+        "the CA' in access.md\n",
+        is_valid ? "warning" : "refused", path, is_valid ? "expires" : "expired", end.tm_year + 1900, end.tm_mon + 1,
+        end.tm_mday);
+    return is_valid;
 }
 
 bool pki_open_ca(const char *dir, struct pki_ca *ret)
@@ -33,7 +51,7 @@ bool pki_open_ca(const char *dir, struct pki_ca *ret)
     }
     ret->key = pem_read_key(files.key);
     ret->cert = ret->key != NULL ? pem_read_certificate(files.cert, ret->key) : NULL;
-    return ret->cert != NULL;
+    return ret->cert != NULL && check_expiry(ret->cert, files.cert);
 }
 
 void pki_close_ca(struct pki_ca *ca)

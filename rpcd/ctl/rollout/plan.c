@@ -44,7 +44,7 @@ static enum pod_state find_state(const char *ready, const char *metrics)
     const bool is_outside_cluster = has_reason(ready, READY_NO_LEADER) || has_reason(ready, READY_NOT_MEMBER) ||
                                     has_reason(ready, READY_NO_CONSENSUS);
     const bool has_metrics = strstr(metrics, "\nop_conductor_") != NULL;
-    if (is_outside_cluster || (has_metrics && !has_peer_contact(metrics)))
+    if (is_outside_cluster || has_reason(ready, READY_DISK_HANGS) || (has_metrics && !has_peer_contact(metrics)))
         return POD_DOWN;
     if (has_reason(ready, READY_PAUSED) || has_reason(ready, READY_STOPPED) || has_reason(ready, READY_DRAINED) ||
         has_reason(ready, READY_HELD_DOWN))

@@ -76,11 +76,11 @@ static uint64_t check_health(const struct situation *s, const struct recovery_ac
     if (!rpcd_health_is_stable(&f->rpcd, f->now_ns))
         found |= f->rpcd.is_up ? COND(RPCD_UNSTABLE) : COND(RPCD_DOWN);
     found |= COND_IF(RPCD_DOWN, f->rpcd.is_cut_off);
-    /* COND_ORPHANED and COND_DISK_HANGS apply only to followers. A leader's sequencer rewinds from orphaned blocks by
+    /* COND_ORPHANED and COND_DISK_SLOW apply only to followers. A leader's sequencer rewinds from orphaned blocks by
      * itself, and a leader with a hung disk misses its progress deadline. */
     if (!cluster_is_led_here(&f->cluster)) {
         found |= COND_IF(ORPHANED, f->position.kind == POSITION_ON_ORPHANED);
-        found |= COND_IF(DISK_HANGS, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
+        found |= COND_IF(DISK_SLOW, f->cluster.view.disk_ms > LIMIT_TRANSFER_MS);
     }
     found |= check_head(f, recovery);
     if (f->now_ns < facts_health_expires_ns(f))
@@ -117,6 +117,7 @@ static uint64_t check_cluster(const struct situation *s)
     uint64_t found = 0;
 
     found |= COND_IF(REMOVED, k->view.non_member_text[0] != '\0');
+    found |= COND_IF(DISK_HANGS, k->is_up && k->view.disk_ms >= LIMIT_DISK_HANG_MS);
     found |= COND_IF(NO_CONSENSUS, !k->is_up);
     found |= COND_IF(NOT_MEMBER, k->view_valid && cluster_find_member(k, k->self_id) == NULL);
     found |= COND_IF(NO_LEADER, without_leader_ns > limit_no_leader_ms(&f->timing.intervals) * MS_NS);

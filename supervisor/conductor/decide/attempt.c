@@ -39,6 +39,8 @@ static void record_failure(struct attempt *t, const struct facts *f, enum attemp
         t->failed_ns = f->now_ns;
     t->round = f->round.number;
     t->result = result;
+    if (result == ATTEMPT_UNPUBLISHED)
+        t->has_published_nothing = true;
     t->is_repaired = false;
     t->unproven_term = 0;
     if (was_repaired_in_vain) {
@@ -102,6 +104,7 @@ static void recall_after_restart(struct attempt *t, const struct facts *f)
                           .result = ATTEMPT_EXITED,
                           .term = f->cluster.last.term,
                           .health = ELIGIBILITY_FULL,
+                          .has_published_nothing = t->has_published_nothing,
                           .has_led_after_repair = true,
                           .has_pending_repair = true,
                           .repair_backoff_ms = backoff_ms,
@@ -146,6 +149,7 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
 
     if (leads && a->gossip == GOSSIP_RECEIVED) {
         t->suspicion.until_ns = 0;
+        t->has_published_nothing = false;
     } else if (attempt_result_of(t, f) == ATTEMPT_UNPUBLISHED) {
         t->suspicion.term = t->term;
         t->suspicion.until_ns = f->now_ns + LIMIT_LASTING_FAULT_MS * MS_NS;
@@ -187,6 +191,12 @@ void attempt_note_repair(struct attempt *t)
     t->has_pending_repair = true;
 }
 
+void attempt_note_new_op_node(struct attempt *t)
+{
+    t->has_published_nothing = false;
+    attempt_note_repair(t);
+}
+
 void attempt_note_own_restart(struct attempt *t)
 {
     t->repair_backoff_ms = max_u64(t->repair_backoff_ms, LIMIT_BACKOFF_FIRST_MS);
@@ -213,7 +223,7 @@ void attempt_note_timely_block(struct attempt *t)
 void attempt_note_helped(struct attempt *t, bool keeps_repair)
 {
     const struct attempt before = *t;
-    *t = (struct attempt){.suspicion = before.suspicion};
+    *t = (struct attempt){.suspicion = before.suspicion, .has_published_nothing = before.has_published_nothing};
     if (!keeps_repair)
         return;
     t->is_repaired = before.is_repaired;

@@ -35,11 +35,12 @@ struct attempt {
     /* The same for the first repair that it had during this outage. It is 0 without one, and UINT64_MAX until then. */
     uint64_t first_ready_ns;
 
-    /* The last attempt that published nothing, and until when operators are told of it. That outlasts the round, which
-     * can be too short for an alert to fire. Only members with release 0.3.0 rank by it. */
+    /* The last attempt that published nothing, and until when it counts against this node. Only members with release
+     * 0.3.0 and conductorctl transfer --if-healthy act on it. */
     struct {
         uint64_t term, until_ns;
     } suspicion;
+    bool has_published_nothing; /* The field of that name in the status report. */
 };
 
 /* Returns how this node's attempt in the current round has failed, or ATTEMPT_NONE. */
@@ -69,6 +70,8 @@ bool attempt_note_leading(struct attempt *t, uint64_t term, bool has_started, bo
 void attempt_note_abandoned(struct attempt *t, const struct facts *f, enum attempt_result result);
 /* Notes that op-node has restarted, or that a failing health check passes again. */
 void attempt_note_repair(struct attempt *t);
+/* Notes that op-node has restarted, or may have. That is a repair, which may also have replaced the sequencer key. */
+void attempt_note_new_op_node(struct attempt *t);
 /* Notes that the conductor restarts op-node because its attempt has failed. That earns another attempt, but not before
  * the voters that have had none. */
 void attempt_note_own_restart(struct attempt *t);

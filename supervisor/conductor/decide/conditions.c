@@ -11,6 +11,7 @@ static const struct {
     struct consequences consequences;
 } table[COND_COUNT] = {
     /*  condition           scope     readiness           eligibility  urgent */
+    ROW(DISK_HANGS,         OPERATOR, DISK_HANGS,         FULL,        false),
     ROW(STOPPED,            PEERS,    STOPPED,            NONE,        false),
     ROW(SPLIT_BRAIN,        PEERS,    SPLIT_BRAIN,        NONE,        false),
     ROW(REMOVED,            OPERATOR, NOT_MEMBER,         FULL,        false),
@@ -41,7 +42,7 @@ static const struct {
     ROW(RESETTING,          HEALTH,   OK,                 MAYBE,       false),
     ROW(NO_HEAD,            HEALTH,   OK,                 MAYBE,       false),
     ROW(ORPHANED,           HEALTH,   OK,                 MAYBE,       false),
-    ROW(DISK_HANGS,         HEALTH,   OK,                 MAYBE,       false),
+    ROW(DISK_SLOW,          HEALTH,   OK,                 MAYBE,       false),
     ROW(AHEAD,              HEALTH,   OK,                 FULL,        false),
     ROW(OFF_CHAIN,          HEALTH,   OK,                 FULL,        false),
     ROW(DRAINED,            PEERS,    DRAINED,            NONE,        false),

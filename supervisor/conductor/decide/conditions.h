@@ -10,6 +10,8 @@
 /* Everything that can be wrong with a node. The order matters: if several conditions hold, the node reports the
  * readiness reason of the first one that has such a reason. */
 enum condition {
+    /* This comes first, because tools take a node that is stopped, paused, drained or a witness for a working voter. */
+    COND_DISK_HANGS,
     COND_STOPPED,
     COND_SPLIT_BRAIN,
     COND_REMOVED, /* Consensus reports why this node is not a member, such as a removal or lost storage. */
@@ -40,7 +42,7 @@ enum condition {
     COND_RESETTING,
     COND_NO_HEAD, /* op-node needs a replay, because it has no head, or a head that its execution client lacks. */
     COND_ORPHANED,
-    COND_DISK_HANGS,
+    COND_DISK_SLOW, /* A write takes longer than a transfer may. */
     COND_AHEAD,     /* op-node's unsafe head is above the consensus head. */
     COND_OFF_CHAIN, /* op-node has rewound, has diverged, or is affected by an L1 reorg (enum head_position). */
     COND_DRAINED,

@@ -169,6 +169,7 @@ void status_report_fill_ranking(const struct situation *s, const struct assessme
         .gossip_term = f->cluster.last.term,
         .suspected_term = f->now_ns < s->attempt->suspicion.until_ns ? s->attempt->suspicion.term : 0,
         .empty_blocks = f->node.health.empty_blocks};
+    r->has_published_nothing = s->attempt->has_published_nothing;
     fill_rank_inputs(s, a, r);
     report_links(&f->cluster, &r->attempt);
     list_sequencers(f, r);

@@ -127,6 +127,7 @@ static void test_classification(void **state)
         {"", "", POD_UNREACHABLE, true},
         {"upstream connect error", "", POD_UNREACHABLE, true},
         {"not ready: no_leader\n", "", POD_DOWN, false},
+        {"not ready: disk_hangs\n", "", POD_DOWN, false},
         {"not ready: node_down\n", "", POD_VOTING, false},
         {"not ready: of_a_later_release\n", "", POD_VOTING, true},
         {"not ready: paused\n", "", POD_IDLE, true},
