@@ -93,6 +93,7 @@ void publish_page(struct node *n)
     page.relay_opens_ms = max_u64(last_block_relay_opens_ms(&n->last_blocks.for_transfer, view.term),
                                   last_block_relay_opens_ms(&n->last_blocks.for_membership, view.term));
     page.shadow = shadow_find_state(&n->core, &n->shadow, NULL);
+    page.missing_blocks = shadow_count_missing_blocks(&n->core);
     page.head_changed_ms = n->core.head_changed_ms;
     page.burst_ms = n->core.head_changed_ms - n->core.burst_began_ms;
     page.commit_index = view.commit_index;
@@ -125,6 +126,7 @@ void publish_page(struct node *n)
     page.disk_bytes = storage_disk_bytes(n->core.storage);
     page.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
     page.certificate_expires_s = (uint64_t)n->certificate_expires_s;
+    page.expires_with_ca = n->expires_with_ca;
     page.tls_refused_total = peers_tls_refused_total(n->core.peers);
     page.level = core_level(&n->core);
     page.highest_level = LEVEL_HIGHEST;

@@ -9,6 +9,9 @@ static void copy_report(struct member_report *member, const struct msg_status_re
     member->is_recent = age_ms <= LIMIT_EVIDENCE_MS;
     member->is_head_known = hash_is_known(report->unsafe_head.hash) || report->reason == READY_WITNESS;
     member->is_node_up = report->health_unknown == 0 && report->reason != READY_NODE_DOWN;
+    member->has_client_fault =
+        report->reason == READY_EL_SYNCING ||
+        (report->rank_inputs.failing & (HEALTH_BIT(HEALTH_EL_GONE) | HEALTH_BIT(HEALTH_EL_LOST))) != 0;
     member->is_witness = report->reason == READY_WITNESS;
     member->rejects_next_block = report->reason == READY_REJECTS_BLOCK;
     member->head = report->unsafe_head;

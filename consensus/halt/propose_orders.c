@@ -77,12 +77,12 @@ static bool is_go_in_charge(const struct core *core, const struct shadow *shadow
            core_find_newest_orders(core, &(struct orders){0})->control.phase != CONTROL_HANDING_BACK;
 }
 
-static enum order_effect change_orders(const struct core *core, struct shadow *shadow,
-                                       const struct order_command *command, struct orders *orders,
-                                       const char **ret_problem)
+static enum order_effect change_orders(const struct core *core, struct shadow *shadow, const struct msg_order *m,
+                                       struct orders *orders, const char **ret_problem)
 {
+    const struct order_command *command = &m->order;
     if (command->verb == ORDER_VERB_TAKE_OVER || command->verb == ORDER_VERB_HAND_BACK)
-        return shadow_begin_switch(core, shadow, command, orders, ret_problem);
+        return shadow_begin_switch(core, shadow, m, orders, ret_problem);
     if (command->verb == ORDER_VERB_HALT && is_go_in_charge(core, shadow)) {
         *ret_problem = SHADOW_HALT_TEXT;
         return ORDER_INVALID;
@@ -109,7 +109,7 @@ static int apply_command(struct core *core, struct shadow *shadow, const struct 
     if (is_drain)
         free_drain_slot(core, orders);
     const char *problem = "";
-    const enum order_effect effect = change_orders(core, shadow, command, orders, &problem);
+    const enum order_effect effect = change_orders(core, shadow, m, orders, &problem);
     if (effect == ORDER_REDUNDANT)
         return driver_barrier(core->driver, clock_mono_ms(), &w->index, &w->term);
     if (effect != ORDER_APPLIED) {

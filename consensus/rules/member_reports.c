@@ -139,3 +139,30 @@ bool member_is_on_chain(const struct member_report *m, const struct block_index 
         return false;
     return block_index_history_has(index, &m->facts.ancestor) || !member_is_on_discarded(m, index);
 }
+
+static bool has_block(const struct member_report *m, const struct block_index *index, uint64_t number)
+{
+    return m->counts_for_quorum && !m->has_client_fault && m->head.number >= number && member_is_on_chain(m, index);
+}
+
+static bool has_quorum_with_block(const struct member_reports *all, const struct block_index *index, uint64_t number)
+{
+    unsigned sequencers = 0, holders = 0;
+    for (const struct member_report *m = all->of; m < all->of + all->count; m++) {
+        if (m->is_voter && !m->is_witness)
+            sequencers++;
+        if (has_block(m, index, number))
+            holders++;
+    }
+    return holders > all->voters / 2 || (holders > 0 && holders == sequencers);
+}
+
+uint64_t member_reports_count_missing_blocks(const struct member_reports *all, const struct block_index *index)
+{
+    const struct block_id *head = block_index_head(index);
+    uint64_t highest = 0;
+    for (const struct member_report *m = all->of; m < all->of + all->count; m++)
+        if (m->head.number > highest && has_quorum_with_block(all, index, m->head.number))
+            highest = m->head.number;
+    return head != NULL ? saturating_sub(head->number, highest) : 0;
+}

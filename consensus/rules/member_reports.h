@@ -18,6 +18,7 @@ struct member_report {
     bool is_recent;          /* The report is at most LIMIT_EVIDENCE_MS old. */
     bool is_head_known;      /* The last report, however old, has an unsafe head or comes from a witness. */
     bool is_node_up;         /* The member's op-node answers health checks. */
+    bool has_client_fault;   /* Its execution client is down or syncing, or has lost blocks, so it may lack `head`. */
     bool is_witness;         /* The member is a witness, which has no op-node. */
     bool rejects_next_block; /* The member's op-node rejects the next committed block. */
     struct block_id head, safe_head;
@@ -95,5 +96,8 @@ bool member_has_derived_past(const struct member_reports *all, const struct memb
 bool member_is_on_discarded(const struct member_report *member, const struct block_index *index);
 /* Returns whether the member has a live op-node, and nothing shows that this op-node is on another branch. */
 bool member_is_on_chain(const struct member_report *member, const struct block_index *index);
+/* Returns how many of the newest committed blocks the working op-nodes of a quorum lack. If the voters with an op-node
+ * are no quorum, because the others are witnesses, all of them must have a block. */
+uint64_t member_reports_count_missing_blocks(const struct member_reports *all, const struct block_index *index);
 
 #endif

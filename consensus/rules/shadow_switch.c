@@ -37,6 +37,27 @@ static bool have_all_stopped_forwarding(const struct switch_input *in)
     return true;
 }
 
+/* A member with release 0.4.0 does not confirm a hand-back, but its next status report shows that it has the entry. */
+static bool have_all_confirmed_hand_back(const struct switch_input *in)
+{
+    FOR_EACH_MEMBER (m, in) {
+        const bool knows = m->report.done_step == in->orders->control.serial || m->has_applied_switch;
+        if (!m->is_self && !m->is_witness && !(knows && go_is_reachable(m->report.go_state)))
+            return false;
+    }
+    return true;
+}
+
+static bool would_lose_blocks(const struct switch_input *in)
+{
+    return in->missing_blocks > SHADOW_GO_BLOCKS && !in->is_forced;
+}
+
+static bool may_give_head(const struct switch_input *in)
+{
+    return have_all_confirmed_hand_back(in) && !would_lose_blocks(in);
+}
+
 static bool has_any_task_failed(const struct switch_input *in)
 {
     FOR_EACH_MEMBER (m, in)
@@ -72,7 +93,7 @@ static enum shadow_mode find_mode(const struct switch_input *in)
             return SHADOW_OFF;
         return leads_switch && have_all_stopped_forwarding(in) ? SHADOW_FIRST_BLOCK : SHADOW_TAKING_OVER;
     case CONTROL_HANDING_BACK:
-        return leads_switch ? SHADOW_GIVING_HEAD : SHADOW_HANDING_BACK;
+        return leads_switch && may_give_head(in) ? SHADOW_GIVING_HEAD : SHADOW_HANDING_BACK;
     default:
         return SHADOW_OFF;
     }
@@ -81,7 +102,9 @@ static enum shadow_mode find_mode(const struct switch_input *in)
 struct shadow_state shadow_switch_find_state(const struct switch_input *in)
 {
     const enum shadow_mode mode = find_mode(in);
-    const bool has_task = in->is_applied && (mode == SHADOW_RESUMING || shadow_is_switching(mode));
+    /* The leader must not confirm its own hand-back, because its done_step means that Go has the head. */
+    const bool awaits_members = mode == SHADOW_HANDING_BACK && in->is_own_switch;
+    const bool has_task = in->is_applied && !awaits_members && (mode == SHADOW_RESUMING || shadow_is_switching(mode));
     return (struct shadow_state){mode, has_task ? in->orders->control.serial : 0};
 }
 
@@ -178,9 +201,17 @@ static const char *find_hand_back_failure(const struct switch_input *in)
         return "the hand-back was cancelled, because the chain was halted";
     if (has_any_task_failed(in))
         return "the hand-back was cancelled, because Go did not accept the consensus head or did not resume";
-    if (in->switch_ms >= LIMIT_SWITCH_MS)
-        return "the hand-back was cancelled, because Go did not answer in time";
-    return NULL;
+    FOR_EACH_MEMBER (m, in)
+        if (m->is_drained && !m->is_witness)
+            return "the hand-back was cancelled, because a member was drained";
+    if (in->switch_ms < LIMIT_SWITCH_MS)
+        return NULL;
+    if (!have_all_confirmed_hand_back(in))
+        return "the hand-back was cancelled, because a member did not confirm it in time. " SHADOW_MANUAL_TEXT;
+    if (would_lose_blocks(in))
+        return "the hand-back was cancelled, because the op-nodes of a quorum lack the newest blocks, which Go cannot "
+               "replay";
+    return "the hand-back was cancelled, because Go did not answer in time";
 }
 
 static bool continue_hand_back(const struct switch_input *in, struct orders *orders)
@@ -194,7 +225,7 @@ static bool continue_hand_back(const struct switch_input *in, struct orders *ord
             orders->control.go_number = max_u64(orders->control.go_number, saturating_sub(in->head->number, 1));
         return settle(orders, CONTROL_OWN, failure);
     }
-    if (self == NULL || self->report.done_step != orders->control.serial)
+    if (self == NULL || self->report.done_step != orders->control.serial || !may_give_head(in))
         return false;
     settle(orders, CONTROL_GO, "");
     FOR_EACH_MEMBER (m, in)

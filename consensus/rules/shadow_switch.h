@@ -16,7 +16,10 @@
  *
  * In a hand-back, the leader rejects blocks from the moment that the entry is in its log, so the consensus head is
  * final. The entry of phase GO discards our blocks, which Go's would leave behind. The next takeover therefore begins
- * like the first.
+ * like the first. Before the leader calls Go, it waits for two things. Each member confirms the entry, because only
+ * that member can resume its Go conductor, and a paused one that Go elects stalls the chain. And a quorum's op-nodes
+ * report the consensus head or its parent, because otherwise our retained payloads may be the only copy of acknowledged
+ * blocks.
  *
  * A switch belongs to the leader that began it. That leader cancels it after a failure or a timeout, and any other
  * leader cancels it at once. Cancelling is safe because the other cluster has accepted no new block yet. It also leaves
@@ -31,7 +34,8 @@
 
 struct switch_member {
     uint64_t id;
-    bool is_self, is_witness;
+    bool is_self, is_witness, is_drained;
+    bool has_applied_switch;     /* The member has applied the entry with which this node began the current switch. */
     struct shadow_report report; /* All zero without a recent status report. */
 };
 
@@ -44,6 +48,8 @@ struct switch_input {
     bool has_pending_head;       /* There will be a consensus head once the whole log is applied. */
     bool is_own_switch;          /* This node has begun the current switch, in the term in which it still leads. */
     uint64_t switch_ms;          /* How long ago it did. */
+    bool is_forced;              /* The operator accepts the loss of `missing_blocks`. */
+    uint64_t missing_blocks;     /* In a hand-back, the result of member_reports_count_missing_blocks. */
     uint64_t block_deadline_ms;  /* The progress deadline. */
     unsigned count;
     struct switch_member members[CLUSTER_SERVERS_MAX];

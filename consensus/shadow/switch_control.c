@@ -21,16 +21,29 @@ static void gather_members(const struct core *core, const struct shadow *shadow,
         struct msg_status_report report;
         uint64_t age_ms;
         *m = (struct switch_member){.id = all->members[i].id, .is_self = all->members[i].id == core->raft_id};
+        char name[SERVER_ID_SIZE];
+        core_server_name(core, m->id, name);
+        m->is_drained = orders_is_drained(in->orders, name);
         if (m->is_self)
             m->report = shadow->report;
         if (!peers_get_status_report(core->peers, m->id, now_ms, &report, &age_ms) || age_ms > LIMIT_REPORT_AGE_MS)
             continue;
+        m->has_applied_switch = report.applied_index >= shadow->began_index;
         m->is_witness = report.reason == READY_WITNESS;
         if (m->is_self)
             in->block_deadline_ms = report.late_ms;
         else
             m->report = report.shadow;
     }
+}
+
+uint64_t shadow_count_missing_blocks(const struct core *core)
+{
+    struct leader_view view;
+    if (core->config.has_go_conductor == 0)
+        return 0;
+    leader_view_build(core, &view);
+    return member_reports_count_missing_blocks(&view.members, view.chain.block_index);
 }
 
 static void gather_input(const struct core *core, const struct shadow *shadow, const struct orders *newest,
@@ -46,6 +59,8 @@ static void gather_input(const struct core *core, const struct shadow *shadow, c
         .is_own_switch = view.state == RAFT_ROLE_LEADER && view.term == shadow->began_term &&
                          newest->control.serial == shadow->began_serial,
         .switch_ms = clock_mono_ms() - shadow->began_ms,
+        .is_forced = shadow->is_forced,
+        .missing_blocks = newest->control.phase == CONTROL_HANDING_BACK ? shadow_count_missing_blocks(core) : 0,
     };
     gather_members(core, shadow, ret);
 }
@@ -56,16 +71,17 @@ static bool is_unused(const struct core *core, const struct orders *newest)
     return newest->control.phase == CONTROL_UNSET && core_has_blocks(core);
 }
 
-enum order_effect shadow_begin_switch(const struct core *core, struct shadow *shadow,
-                                      const struct order_command *command, struct orders *orders,
-                                      const char **ret_problem)
+enum order_effect shadow_begin_switch(const struct core *core, struct shadow *shadow, const struct msg_order *request,
+                                      struct orders *orders, const char **ret_problem)
 {
     struct switch_input in;
     const struct orders newest = *orders;
     gather_input(core, shadow, &newest, &in);
-    const enum order_effect effect = shadow_switch_begin(&in, command, orders, ret_problem);
+    const enum order_effect effect = shadow_switch_begin(&in, &request->order, orders, ret_problem);
     if (effect == ORDER_APPLIED) {
         shadow->began_serial = orders->control.serial;
+        shadow->is_forced = request->is_forced != 0;
+        shadow->began_index = core_view(core).last_index + 1;
         shadow->began_term = core_view(core).term;
         shadow->began_ms = clock_mono_ms();
     }

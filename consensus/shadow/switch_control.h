@@ -7,19 +7,22 @@
 #include "shared/proto/shadow.h"
 
 struct core;
+struct msg_order;
 
 struct shadow {
     struct shadow_report report; /* rpcd's last report. */
     struct shadow_state state;   /* The result of the last shadow_review(). */
-    /* The serial number of the last switch that this node has begun, and the term and time in which it did. */
-    uint64_t began_serial, began_term, began_ms;
+    /* The serial number of the last switch that this node has begun, with its log index, term and time. */
+    uint64_t began_serial, began_index, began_term, began_ms;
+    bool is_forced; /* That switch is a hand-back which may lose blocks. */
 };
 
 /* Applies an operator's takeover or hand-back to `orders`, a copy of the newest ones. If the result is ORDER_APPLIED,
  * the caller must propose them. With ORDER_INVALID, *ret_problem says why. */
-enum order_effect shadow_begin_switch(const struct core *core, struct shadow *shadow,
-                                      const struct order_command *command, struct orders *orders,
-                                      const char **ret_problem);
+enum order_effect shadow_begin_switch(const struct core *core, struct shadow *shadow, const struct msg_order *request,
+                                      struct orders *orders, const char **ret_problem);
+/* Returns how many of the newest blocks the working op-nodes of a quorum lack, or 0 without --shadow.go-rpc. */
+uint64_t shadow_count_missing_blocks(const struct core *core);
 /* Updates shadow->state, and returns whether it has changed. The leader also proposes the next step of a switch. Call
  * this in every iteration of the event loop, because op-node's commits are held while a step waits. */
 bool shadow_review(struct core *core, struct shadow *shadow);

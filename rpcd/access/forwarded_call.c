@@ -82,6 +82,14 @@ static bool parse(struct json_cursor text, struct forwarded_call *ret)
     return is_fully_parsed && ret->access != 0 && ret->call.len > 0 && ret->call.at[0] == '{';
 }
 
+/* JSON cannot carry a name that is not UTF-8, so the names are compared as they are encoded. */
+static bool is_same_in_json(const char *a, const char *b)
+{
+    char encoded[2][ESCAPE_MAX_BYTES * SERVER_ID_SIZE + 2];
+    const size_t len = json_string_encode(a, encoded[0], sizeof encoded[0]);
+    return json_string_encode(b, encoded[1], sizeof encoded[1]) == len && memcmp(encoded[0], encoded[1], len) == 0;
+}
+
 const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct call_keys *keys, const char *self,
                                   uint64_t wall_ms, struct forwarded_call *ret)
 {
@@ -99,7 +107,7 @@ const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct 
                                     .accepts_invalid_utf8 = true},
                ret))
         return MALFORMED;
-    if (strcmp(ret->to, self) != 0)
+    if (!is_same_in_json(ret->to, self))
         return "got a call that is meant for another member";
     const uint64_t age_ms = wall_ms > ret->wall_ms ? wall_ms - ret->wall_ms : ret->wall_ms - wall_ms;
     if (keys->count > 0 && age_ms > FORWARDED_CALL_MAX_AGE_MS)

@@ -245,14 +245,29 @@ int arguments_check(const struct command *c, struct ctl_request *req)
     return code;
 }
 
+/* The commands compare the name with those in statuses, which are masked (member_name.h). */
+static void use_masked_name(struct ctl_request *req, const char *name)
+{
+    snprintf(req->masked_member, sizeof req->masked_member, "%s", name);
+    if (req->node == req->member)
+        req->node = req->masked_member;
+    else if (req->words[0] == req->member)
+        req->words[0] = req->masked_member;
+}
+
 void arguments_check_member(struct ctl_request *req, const struct conductor_status *status)
 {
     const struct member_status *similar = NULL;
     unsigned similar_count = 0;
     if (req->suspect.problem != NULL && member_find(status, req->suspect.value)->exists)
         req->suspect.problem = NULL;
-    if (req->member == NULL || member_find(status, req->member)->exists)
+    if (req->member == NULL)
         return;
+    const struct member_status *named = member_find(status, req->member);
+    if (named->exists) {
+        use_masked_name(req, named->id);
+        return;
+    }
     FOR_EACH_MEMBER (member, status) {
         if (strcasecmp(member->id, req->member) == 0 || strcmp(member->addr, req->member) == 0 ||
             command_is_typo(member->id, req->member)) {

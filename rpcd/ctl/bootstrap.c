@@ -1,6 +1,7 @@
 /* conductorctl bootstrap: forms a cluster from a list of running conductors. */
 #include "rpcd/ctl/arguments.h"
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/fields/member_name.h"
 #include "shared/base/clock.h"
 #include "shared/base/redact.h"
 
@@ -81,7 +82,7 @@ static int parse_list(struct bootstrap *b)
 static const struct member *find_listed(const struct bootstrap *b, const char *name)
 {
     for (unsigned i = 0; i < b->count; i++)
-        if (strcmp(b->members[i].name, name) == 0)
+        if (member_name_is_shown_as(b->members[i].name, name))
             return &b->members[i];
     return NULL;
 }
@@ -203,7 +204,7 @@ static void explain_other_cluster(const struct conductor_status *leader, const s
                 leader->node, name);
     else
         fprintf(stderr, ". Run conductorctl status on both nodes, and keep the cluster that sequences. Stop the nodes "
-                        "of the other one, and empty their storage directories\n");
+                        "of the other one only if it lacks the newest blocks, and move their storage aside\n");
 }
 
 /* Checks that a node on the command line has the given name and can join the cluster. Does nothing if its RPC address
@@ -219,7 +220,7 @@ static int check_member(const struct bootstrap *b, const struct member *m, const
         return CTL_UNREACHABLE;
     const char *id = status->cluster_id, *name = status->node;
     int code = CTL_REFUSED;
-    if (strcmp(name, m->name) != 0)
+    if (!member_name_is_shown_as(m->name, name))
         fprintf(stderr, "conductorctl: the conductor at %s is %s, not %s\n", REDACTED(SECRET_IN_URL, m->rpc), name,
                 m->name);
     else if (id[0] != '\0' && strcmp(id, leader->cluster_id) != 0 && !is_alone_without_blocks(status))
@@ -326,7 +327,7 @@ static int resume_all(const struct bootstrap *b, bool is_halted)
     int code = CTL_OK;
     for (unsigned i = 0; i < b->count && code == CTL_OK; i++) {
         const struct member *m = &b->members[i];
-        const char *rpc = strcmp(m->name, b->self) == 0 ? b->req->rpc : m->rpc;
+        const char *rpc = member_name_is_shown_as(m->name, b->self) ? b->req->rpc : m->rpc;
         if (rpc[0] != '\0')
             code = resume_one(b, m->name, rpc);
         else if (!is_halted)

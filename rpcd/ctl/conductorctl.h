@@ -40,7 +40,7 @@ struct ctl_suspect {
 
 /* The parsed command line. */
 struct ctl_request {
-    bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_all, is_rolling;
+    bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_publishing, is_all, is_rolling;
     bool is_yes;                         /* --yes skips the confirmation prompts. */
     bool is_if_healthy;                  /* transfer NAME does nothing unless NAME is as healthy as the leader. */
     bool is_forced;                      /* --force skips the command's safety checks. */
@@ -72,7 +72,8 @@ struct ctl_request {
     const char *heartbeat_timeout; /* --heartbeat-timeout, in milliseconds. */
     char *words[CTL_WORDS_MAX];    /* The arguments after the command's name. */
     unsigned word_count;
-    const char *member; /* The existing member that --node or the first argument should name, or NULL. */
+    const char *member;                /* The existing member that --node or the first argument should name, or NULL. */
+    char masked_member[CTL_NAME_SIZE]; /* Storage for that option or argument, once the member has been found. */
     struct ctl_suspect suspect;
     char error[512];         /* The message of a usage error. */
     bool is_dangerous;       /* The command may interrupt sequencing, so it needs confirmation. */

@@ -78,7 +78,7 @@ void change_member(struct rpc_call *call)
     memset(&op, 0, sizeof op);
     const enum member_verb verb = verbs[call->msg.method->id];
     op.verb = (uint32_t)verb;
-    if (!rpc_arg_string(call, 0, op.id, sizeof op.id))
+    if (!read_member_argument(call, 0, op.id))
         return;
     if ((verb == MEMBER_ADD_VOTER || verb == MEMBER_ADD_NONVOTER) &&
         !rpc_arg_string(call, next++, op.addr, sizeof op.addr))
@@ -147,7 +147,7 @@ void answer_discard_cost(struct rpc_call *call)
             return;
     } else if ((strcmp(command, "remove") == 0 || strcmp(command, "demote") == 0) && call->args.count == 2) {
         req.operation = DISCARD_MEMBER;
-        if (!rpc_arg_string(call, 1, req.member, sizeof req.member))
+        if (!read_member_argument(call, 1, req.member))
             return;
     } else if (strcmp(command, "accept-loss") != 0) {
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS,

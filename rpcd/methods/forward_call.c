@@ -212,7 +212,7 @@ static bool check_method(struct rpc_call *call, const char *name, const struct m
 static bool read_member_name(struct rpc_call *call, char ret[SERVER_ID_SIZE])
 {
     struct page_consensus consensus;
-    if (!rpc_arg_string(call, 0, ret, SERVER_ID_SIZE))
+    if (!read_member_argument(call, 0, ret))
         return false;
     if (ret[0] != '\0')
         return true;

@@ -50,11 +50,13 @@ void submit_order(struct rpc_call *call)
         [METHOD_TAKE_OVER] = ORDER_VERB_TAKE_OVER, [METHOD_HAND_BACK] = ORDER_VERB_HAND_BACK};
     const uint64_t deadline_ns = clock_mono_ns() + TIMEOUT_NS;
     struct msg_order m = {.order.verb = verbs[call->msg.method->id],
-                          .is_forced = rpc_arg_flag(call, 1),
+                          .is_forced = rpc_arg_flag(call, call->msg.method->id == METHOD_HAND_BACK ? 0 : 1),
                           .deadline_mono_ns = deadline_ns - MARGIN_NS};
     char text[TEXT_MAX_BYTES] = "";
-    if (call->args.count > 0 &&
-        !rpc_arg_string(call, 0, text, m.order.verb == ORDER_VERB_HALT ? sizeof text : SERVER_ID_SIZE))
+    const bool names_member = m.order.verb == ORDER_VERB_DRAIN || m.order.verb == ORDER_VERB_UNDRAIN;
+    if (names_member && !read_member_argument(call, 0, text))
+        return;
+    if (m.order.verb == ORDER_VERB_HALT && call->args.count > 0 && !rpc_arg_string(call, 0, text, sizeof text))
         return;
     for (char *at = text; (at = strchr(at, '\n')) != NULL;)
         *at = ' ';
@@ -65,8 +67,8 @@ void submit_order(struct rpc_call *call)
         reply_failure(call, rc);
 }
 
-/* Refuses a takeover or hand-back that the members' status reports show would not work. These checks spare the chain a
- * late block. Its safety does not depend on them. */
+/* Refuses a takeover or hand-back that the members' status reports show would not work, or would void an
+ * operator's order. No block depends on these checks, because consensus cancels a switch that would lose one. */
 void switch_control(struct rpc_call *call)
 {
     const bool is_takeover = call->msg.method->id == METHOD_TAKE_OVER;
@@ -77,6 +79,8 @@ void switch_control(struct rpc_call *call)
         const char *go_leader = shadow_find_go_leader(&p)->id;
         if (strcmp(go_leader, p.leader_id) != 0)
             snprintf(text, sizeof text, "Go leads on %.64s: transfer leadership there first", go_leader);
+        else if (!rpc_arg_flag(call, 0))
+            shadow_describe_missing_blocks(&p, text);
     }
     if (text[0] != '\0')
         rpc_reply_outcome(call, OC_ECONFLICT, text);

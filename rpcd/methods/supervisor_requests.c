@@ -53,7 +53,7 @@ void ask_supervisor(struct rpc_call *call)
     memcpy(admin.who, call->who, sizeof admin.who);
     /* Some clients call conductor_overrideLeader without parameters to turn the override on. */
     admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
-    if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !rpc_arg_string(call, 0, admin.id, sizeof admin.id))
+    if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !read_member_argument(call, 0, admin.id))
         return;
     if (call->args.count > 1 && !rpc_arg_string(call, 1, admin.addr, sizeof admin.addr))
         return;

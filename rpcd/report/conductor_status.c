@@ -1,5 +1,7 @@
 #include "rpcd/report/conductor_status.h"
 
+#include "rpcd/fields/member_name.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,7 +33,7 @@ const char *conductor_status_find_sequencer(const struct conductor_status *s)
 const struct member_status *member_find(const struct conductor_status *s, const char *id)
 {
     FOR_EACH_MEMBER (m, s)
-        if (strcmp(m->id, id) == 0)
+        if (member_name_is_shown_as(id, m->id))
             return m;
     return &s->no_member;
 }
@@ -39,6 +41,11 @@ const struct member_status *member_find(const struct conductor_status *s, const 
 bool member_is_ready(const struct member_status *m)
 {
     return m->is_voter && m->is_current && !m->is_drained && m->readiness == READY_OK;
+}
+
+bool member_is_needed_for_quorum(const struct conductor_status *s, const struct member_status *m)
+{
+    return member_is_working_voter(m) && s->working_voters == s->quorum && s->working_voters < s->voters;
 }
 
 const char *member_suffrage(const struct member_status *m)

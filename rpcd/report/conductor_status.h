@@ -1,8 +1,9 @@
 /* The result of the RPC method conductor_status as a typed struct. conductorctl, the findings and the status page all
  * read this struct, so only decode_status.c knows the JSON keys and the differences between releases.
  *
- * No string is NULL, and none contains control characters. A `…_name` beside an enum is the value as it was sent, which
- * may come from a later release. rpcd/methods/descriptions.toml describes the fields. */
+ * No string is NULL, and none contains control characters. Members' names are masked (member_name.h). A `…_name` beside
+ * an enum is the value as it was sent, which may come from a later release. rpcd/methods/descriptions.toml describes
+ * the fields. */
 #ifndef OC_RPCD_REPORT_CONDUCTOR_STATUS_H
 #define OC_RPCD_REPORT_CONDUCTOR_STATUS_H
 
@@ -32,7 +33,7 @@ struct status_chain {
 struct status_process {
     const char *name, *state_name;
     enum lifecycle_state state; /* LIFE_STATE_COUNT if this release does not know the state. */
-    uint64_t pid, incarnation, restarts, failures;
+    uint64_t pid, incarnation, restarts, failures, uptime_ms;
 };
 
 struct member_status {
@@ -47,14 +48,14 @@ struct member_status {
     bool is_current; /* The member is reachable, and its last status report is recent. */
 
     /* The following fields come from the member's last status report. */
-    bool is_sequencing, is_behind, is_suspected, has_no_peers, lacks_quorum;
+    bool is_sequencing, is_behind, is_suspected, has_published_nothing, has_no_peers, lacks_quorum;
     enum attempt_result attempt; /* ATTEMPT_RESULT_COUNT if the member runs a release without rounds of failover. */
     enum gossip_state gossip;
     enum ready_reason readiness;
     enum eligibility eligibility;
     uint32_t failing; /* The HEALTH_BIT of each failing health check. */
     const char *readiness_name, *op_node_id;
-    uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks;
+    uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks, gossip_misses, applied_index;
     uint64_t clock_ms; /* The member's wall clock at the moment when the status was produced, or 0 if unknown. */
     struct status_block unsafe_head;
     struct status_chain chain;
@@ -111,8 +112,8 @@ struct conductor_status {
     const char *node, *version, *readiness_name, *wait_name, *wait_text;
     enum ready_reason readiness;
     enum wait_reason wait; /* WAIT_REASON_COUNT if this release does not know the wait reason. */
-    bool is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate;
-    uint64_t certificate_expires_s, rpc_certificate_expires_s;
+    bool is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate, expires_with_ca;
+    uint64_t certificate_expires_s, rpc_certificate_expires_s, last_takeover_wall_ms;
     unsigned process_count;
     struct status_process processes[STATUS_PROCESSES_MAX];
     const struct status_process *op_node; /* The managed op-node's entry in `processes`, or NULL. */
@@ -146,8 +147,9 @@ struct conductor_status {
     bool is_consensus_down, has_leader, is_leader, has_lease, is_transferring;
     enum reason_code non_member_reason; /* Why the node is not a member, or REASON_NONE. */
     const char *role_name, *leader_id, *leader_addr, *cluster_id, *non_member_text;
+    uint64_t applied_index, last_index;
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
-    unsigned member_count, voters, reachable_voters, quorum;
+    unsigned member_count, voters, reachable_voters, working_voters, quorum;
     struct member_status members[CLUSTER_SERVERS_MAX], no_member;
     /* The entries in `members` of the node that sent the status and of the leader. A pointer without such an entry
      * points to `no_member`, and is never NULL. */
@@ -178,7 +180,8 @@ struct conductor_status {
         bool is_used; /* Go is in charge, or a member has --shadow.go-rpc. */
         bool is_configured, has_tokenless_calls;
         enum shadow_mode mode;
-        const char *go_leader, *obstacle, *cancelled, *go_error;
+        const char *go_leader, *obstacle, *missing_blocks, *cancelled, *go_error;
+        uint64_t go_voters;
     } shadow;
 
     /* If conductorctl asked this node to forward a call to the leader and the call failed, the cause of the failure.
@@ -219,6 +222,17 @@ static inline bool member_counts_as_reachable(bool is_connected, uint64_t contac
 /* Returns whether the member is a failover target: an undrained voter whose recent status report says that it is
  * ready. */
 bool member_is_ready(const struct member_status *m);
+static inline bool member_disk_hangs(const struct member_status *m)
+{
+    return m->is_current && m->readiness == READY_DISK_HANGS;
+}
+/* Returns whether the member is a voter that helps to commit blocks: it is reachable, and its disk does not hang. */
+static inline bool member_is_working_voter(const struct member_status *m)
+{
+    return m->is_voter && m->is_reachable && !member_disk_hangs(m);
+}
+/* Returns whether the chain would stall without this member's vote, because another voter has failed. */
+bool member_is_needed_for_quorum(const struct conductor_status *s, const struct member_status *m);
 /* Returns "voter", "standby" (the displayed name of a non-voter) or "joining". */
 const char *member_suffrage(const struct member_status *m);
 /* member_describe_absence writes why a member has no recent status report, such as "unreachable for 9 s", into a buffer

@@ -2,6 +2,7 @@
  * A test checks that no key is absent from this release's own status, so a misspelled key cannot silently decode as
  * zero. */
 #include "rpcd/fields/json_field.h"
+#include "rpcd/fields/member_name.h"
 #include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
 #include "shared/proto/health_text.h"
@@ -39,6 +40,15 @@ static const cJSON *first(struct conductor_status *s, const cJSON *parent, const
 static const char *text(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return get(s, parent, key, cJSON_String) != NULL ? field_text(parent, key) : "";
+}
+
+static const char *member_name(struct conductor_status *s, const cJSON *parent, const char *key)
+{
+    char *name = cJSON_GetStringValue(get(s, parent, key, cJSON_String));
+    if (name == NULL)
+        return "";
+    member_name_mask(name);
+    return name;
 }
 
 static uint64_t number(struct conductor_status *s, const cJSON *parent, const char *key)
@@ -97,6 +107,8 @@ static void decode_failover(struct conductor_status *s, const cJSON *json, struc
     m->timeouts = number(s, json, "timeouts");
     m->gossip = status_value_of(NAMES_OF_GOSSIP, text(s, json, "gossip"), GOSSIP_UNKNOWN);
     m->is_suspected = flag(s, json, "suspected");
+    m->has_published_nothing = flag(s, json, "unpublished") || m->is_suspected;
+    m->gossip_misses = number(s, json, "misses");
     m->attempt = status_value_of(NAMES_OF_ATTEMPT, text(s, json, "attempt"), ATTEMPT_RESULT_COUNT);
     m->has_no_peers = flag(s, json, "no_peers");
     m->lacks_quorum = flag(s, json, "lacks_quorum");
@@ -116,6 +128,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->op_node_id = text(s, json, "node_id");
     m->priority = number(s, json, "priority");
     m->disk_ms = number(s, json, "disk_ms");
+    m->applied_index = number(s, json, "applied_index");
     m->unsafe_head = block(s, json, "unsafe_head");
     m->chain = chain(s, json);
     m->l1.state = status_value_of(NAMES_OF_ENDPOINT, text(s, l1, "state"), L1_ENDPOINT_COUNT);
@@ -134,7 +147,7 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     /* Release 0.1.0 lacks this key, so a missing value counts as connected. */
     const bool is_connected = tristate(s, json, "connected") != NODE_NO;
     const bool was_seen = get(s, json, "contact_age_ms", cJSON_Number) != NULL;
-    m->id = text(s, json, "id");
+    m->id = member_name(s, json, "id");
     m->addr = text(s, json, "addr");
     m->version = text(s, json, "version");
     m->suffrage = number(s, json, "suffrage");
@@ -164,6 +177,8 @@ static void decode_members(struct conductor_status *s, const cJSON *json)
             s->voters++;
         if (m->is_voter && m->is_reachable)
             s->reachable_voters++;
+        if (member_is_working_voter(m))
+            s->working_voters++;
     }
     decode_member(s, NULL, &s->no_member);
     s->quorum = s->voters / 2 + 1;
@@ -181,6 +196,7 @@ static void decode_processes(struct conductor_status *s, const cJSON *json)
         p->name = text(s, at, "name");
         p->pid = number(s, at, "pid");
         p->incarnation = number(s, at, "incarnation");
+        p->uptime_ms = number(s, at, "uptime_ms");
         p->restarts = number(s, at, "restarts");
         /* Releases up to 0.2.0 do not distinguish requested restarts from crashes, so all their restarts count as
          * failures. */
@@ -194,7 +210,7 @@ static void decode_processes(struct conductor_status *s, const cJSON *json)
 
 static void decode_conductor(struct conductor_status *s, const cJSON *json)
 {
-    s->node = text(s, json, "node");
+    s->node = member_name(s, json, "node");
     s->version = text(s, json, "version");
     s->is_active = flag(s, json, "active");
     s->is_paused = flag(s, json, "paused");
@@ -202,6 +218,8 @@ static void decode_conductor(struct conductor_status *s, const cJSON *json)
     s->is_overridden = flag(s, json, "overridden");
     s->has_unusable_certificate = flag(s, json, "certificates_refused");
     s->certificate_expires_s = number(s, json, "certificate_expires_s");
+    s->expires_with_ca = flag(s, json, "certificate_expires_with_ca");
+    s->last_takeover_wall_ms = number(s, json, "last_handover_wall_ms");
     s->rpc_certificate_expires_s = number(s, json, "rpc_certificate_expires_s");
     s->readiness_name = text(s, json, "ready_reason");
     s->readiness = status_value_of(NAMES_OF_READINESS, s->readiness_name, READY_UNKNOWN);
@@ -267,7 +285,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
 static void decode_raft(struct conductor_status *s, const cJSON *json)
 {
     const cJSON *leader = object(s, json, "leader");
-    s->leader_id = text(s, leader, "id");
+    s->leader_id = member_name(s, leader, "id");
     s->leader_addr = text(s, leader, "addr");
     s->has_leader = s->leader_id[0] != '\0';
     s->is_leader = s->has_leader && strcmp(s->leader_id, s->node) == 0;
@@ -277,6 +295,8 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
     s->is_consensus_down = strcmp(s->role_name, "unknown") == 0;
     s->cluster_id = text(s, json, "cluster_id");
     s->term = number(s, json, "term");
+    s->applied_index = number(s, json, "applied_index");
+    s->last_index = number(s, json, "last_index");
     s->lost_index = number(s, json, "lost_index");
     s->membership_version = number(s, json, "membership_version");
     s->level = number(s, json, "level");
@@ -353,8 +373,10 @@ static void decode_shadow(struct conductor_status *s, const cJSON *json)
     s->shadow.has_tokenless_calls = flag(s, shadow, "tokenless_calls");
     s->shadow.mode =
         status_value_of(NAMES_OF_SHADOW_MODE, text(s, shadow, "mode"), shadow != NULL ? SHADOW_ON : SHADOW_OFF);
-    s->shadow.go_leader = text(s, shadow, "go_leader");
+    s->shadow.go_leader = member_name(s, shadow, "go_leader");
     s->shadow.obstacle = text(s, shadow, "obstacle");
+    s->shadow.missing_blocks = text(s, shadow, "missing_blocks");
+    s->shadow.go_voters = number(s, shadow, "go_voters");
     s->shadow.cancelled = text(s, shadow, "cancelled");
     s->shadow.go_error = text(s, shadow, "go_error");
     const cJSON *at = first(s, shadow, "members"); /* They are in the order of `servers`. */

@@ -45,7 +45,7 @@ enum method_kind {
     X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, submit_order)                                             \
     X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, submit_order)                                           \
     X(TAKE_OVER, "conductor_takeOver", "", KIND_LEADER, OPERATE, switch_control)                                       \
-    X(HAND_BACK, "conductor_handBack", "", KIND_LEADER, OPERATE, switch_control)                                       \
+    X(HAND_BACK, "conductor_handBack", "?b", KIND_LEADER, OPERATE, switch_control)                                     \
     X(START_NODE, "conductor_startNode", "", KIND_OWN, OPERATE, ask_supervisor)                                        \
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \

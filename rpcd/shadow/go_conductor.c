@@ -92,6 +92,15 @@ static const cJSON *find_result(const cJSON *batch, uint64_t id)
     return NULL;
 }
 
+static unsigned count_voters(const cJSON *servers)
+{
+    unsigned count = 0;
+    for (const cJSON *server = cJSON_GetArrayItem(servers, 0); server != NULL; server = server->next)
+        if (field_number(server, "suffrage") == SUFFRAGE_VOTER)
+            count++;
+    return count;
+}
+
 static void on_polled(void *ctx, struct outbound_reply *reply)
 {
     struct go_conductor *go = ctx;
@@ -108,7 +117,9 @@ static void on_polled(void *ctx, struct outbound_reply *reply)
         report->go_state = cJSON_IsTrue(paused) ? GO_PAUSED : GO_ACTIVE;
     }
     report->go_leads = cJSON_IsTrue(find_result(batch, 2)) != 0;
-    report->go_members = (uint32_t)cJSON_GetArraySize(field_get(find_result(batch, 3), "servers"));
+    const cJSON *servers = field_get(find_result(batch, 3), "servers");
+    report->go_members = (uint32_t)cJSON_GetArraySize(servers);
+    go->app->status.shadow.go_voters = count_voters(servers);
     cJSON_Delete(batch);
     go->may_retry = true;
     go_conductor_review(go);
@@ -283,7 +294,8 @@ static void start_next_call(struct go_conductor *go, struct shadow_state state)
 void go_conductor_review(struct go_conductor *go)
 {
     const struct shadow_state state = status_read_shadow(&go->app->status);
-    if (state.mode == SHADOW_TAKING_OVER && go->app->status.shadow.commits_in_flight == 0)
+    const bool must_confirm = state.mode == SHADOW_TAKING_OVER || state.mode == SHADOW_HANDING_BACK;
+    if (must_confirm && go->app->status.shadow.commits_in_flight == 0)
         report_of(go)->done_step = state.step;
     if (!go->is_busy)
         start_next_call(go, state);

@@ -3,6 +3,7 @@
 #include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
 #include "shared/base/clock.h"
+#include "shared/base/min_max.h"
 #include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>
@@ -12,6 +13,8 @@
 #define FOR_EACH_SERVER(s, p)                                                                                          \
     for (const struct page_server *(s) = (p)->servers; (s) < (p)->servers + (p)->server_count; (s)++)
 #define TOKENLESS_RECENT_MS 60000
+/* The block time of the fastest chains. The rollup config cannot tell, because it counts in seconds. */
+#define BLOCK_TIME_MIN_MS 200
 #define OBSTACLE(...) (snprintf(ret_text, TEXT_SIZE, __VA_ARGS__), true)
 
 static bool is_current(const struct page_server *s)
@@ -39,14 +42,16 @@ const struct page_server *shadow_find_go_leader(const struct page_consensus *p)
 }
 
 /* A Go conductor without a member beside it could be neither paused nor kept from committing. */
-static bool find_missing_conductor(const struct page_consensus *p, char ret_text[TEXT_SIZE])
+static bool find_missing_conductor(const struct page_consensus *p, const char *way_out, char ret_text[TEXT_SIZE])
 {
     unsigned sequencers = 0;
     FOR_EACH_SERVER (s, p) {
         if (!is_current(s))
-            return OBSTACLE("%.64s does not answer", s->id);
+            return OBSTACLE("%.64s does not answer%s", s->id, way_out);
         if (is_witness(s))
             continue;
+        if (status_report_disk_hangs(&s->report))
+            return OBSTACLE("the disk of %.64s hangs%s", s->id, way_out);
         sequencers++;
         if (s->report.shadow.go_state == GO_NOT_CONFIGURED)
             return OBSTACLE("%.64s runs without --shadow.go-rpc", s->id);
@@ -57,6 +62,26 @@ static bool find_missing_conductor(const struct page_consensus *p, char ret_text
         if (!is_witness(s) && s->report.shadow.go_members != sequencers)
             return OBSTACLE("the Go conductor on %.64s lists %u members, but this cluster has %u beside an op-node",
                             s->id, s->report.shadow.go_members, sequencers);
+    return false;
+}
+
+/* Neither cluster knows the orders that an operator gave the other. After the switch, a node that was taken out of
+ * service could therefore sequence. */
+static bool find_voided_order(const struct page_server *s, bool is_takeover, char ret_text[TEXT_SIZE])
+{
+    if (is_takeover && s->report.shadow.go_state == GO_PAUSED && s->is_drained == 0)
+        return OBSTACLE("the Go conductor on %.64s is paused, which this cluster would ignore: resume it, or run "
+                        "conductorctl drain %.64s",
+                        s->id, s->id);
+    if (is_takeover || is_witness(s))
+        return false;
+    if (s->is_drained != 0)
+        return OBSTACLE("%.64s is drained, which Go would ignore: first run conductorctl undrain %.64s", s->id, s->id);
+    if (s->report.reason == READY_STOPPED)
+        return OBSTACLE("%.64s is stopped, which Go would ignore: first restart its conductor", s->id);
+    if (s->report.paused != 0)
+        return OBSTACLE("%.64s is paused, which Go would ignore: first run conductorctl unpause --node %.64s", s->id,
+                        s->id);
     return false;
 }
 
@@ -98,7 +123,7 @@ bool shadow_find_obstacle(const struct page_consensus *p, bool is_takeover, char
     ret_text[0] = '\0';
     if (p->leader_id[0] == '\0')
         return OBSTACLE("this cluster has no leader");
-    if (find_missing_conductor(p, ret_text))
+    if (find_missing_conductor(p, is_takeover ? "" : ". " SHADOW_MANUAL_TEXT, ret_text))
         return true;
     if (active == NULL)
         return OBSTACLE("the Go cluster does not have exactly one leader");
@@ -109,7 +134,33 @@ bool shadow_find_obstacle(const struct page_consensus *p, bool is_takeover, char
     if (p->shadow.mode == SHADOW_UNCONFIRMED)
         return OBSTACLE("this cluster has not recorded that Go is in charge, which needs an unpaused Go conductor, and "
                         "feature level 6");
+    FOR_EACH_SERVER (s, p)
+        if (find_voided_order(s, is_takeover, ret_text))
+            return true;
     return is_takeover ? find_takeover_obstacle(p, active, ret_text) : find_hand_back_obstacle(p, active, ret_text);
+}
+
+/* Returns how many blocks can have been committed since the members read the heads that they report. */
+static uint64_t count_unreported_blocks(const struct page_consensus *p)
+{
+    return saturating_sub(p->head_changed_ms + LIMIT_REPORT_AGE_MS, clock_mono_ms()) / BLOCK_TIME_MIN_MS;
+}
+
+void shadow_describe_missing_blocks(const struct page_consensus *p, char ret_text[TEXT_SIZE])
+{
+    ret_text[0] = '\0';
+    if (p->shadow.mode != SHADOW_OFF || p->missing_blocks <= SHADOW_GO_BLOCKS + count_unreported_blocks(p))
+        return;
+    if (p->missing_blocks >= p->head.number)
+        snprintf(ret_text, TEXT_SIZE,
+                 "no quorum has working op-nodes and execution clients, so a hand-back could lose the %" PRIu64
+                 " acknowledged blocks that this cluster retains, up to block %" PRIu64,
+                 p->retained_count, p->head.number);
+    else
+        snprintf(ret_text, TEXT_SIZE,
+                 "the op-nodes of a quorum lack the acknowledged blocks %" PRIu64 " to %" PRIu64
+                 ". Only this cluster can replay them, so a hand-back could lose them",
+                 p->head.number - p->missing_blocks + 1, p->head.number);
 }
 
 static void put_member(const struct page_server *s, bool is_first, struct text *out)
@@ -127,7 +178,7 @@ void shadow_put_json(const struct status *s, const struct page_consensus *p, str
     const enum shadow_mode mode = (enum shadow_mode)status_read_shadow(s).mode;
     const struct page_server *go_leader = shadow_find_go_leader(p);
     const uint64_t tokenless_ms = s->shadow.tokenless_ms;
-    char obstacle[TEXT_SIZE];
+    char obstacle[TEXT_SIZE], missing_blocks[TEXT_SIZE];
     bool is_used = mode != SHADOW_OFF || s->shadow.is_configured;
     FOR_EACH_SERVER (server, p)
         is_used = is_used || server->report.shadow.go_state != GO_NOT_CONFIGURED;
@@ -135,12 +186,15 @@ void shadow_put_json(const struct status *s, const struct page_consensus *p, str
         text_put(out, "null");
         return;
     }
-    (void)shadow_find_obstacle(p, mode != SHADOW_OFF, obstacle);
+    const bool has_obstacle = shadow_find_obstacle(p, mode != SHADOW_OFF, obstacle);
+    shadow_describe_missing_blocks(p, missing_blocks);
     text_put(out, "{\"mode\":\"%s\",\"configured\":%s,\"go_leader\":", status_name_of(NAMES_OF_SHADOW_MODE, mode),
              s->shadow.is_configured ? "true" : "false");
     text_add_json(out, go_leader != NULL ? go_leader->id : "");
     text_put(out, ",\"obstacle\":");
-    text_add_json(out, obstacle);
+    text_add_json(out, has_obstacle ? obstacle : missing_blocks);
+    text_put(out, ",\"go_voters\":%u,\"missing_blocks\":", s->shadow.go_voters);
+    text_add_json(out, missing_blocks);
     text_put(out, ",\"cancelled\":");
     text_add_json(out, p->cancelled_switch);
     text_put(out, ",\"go_error\":");

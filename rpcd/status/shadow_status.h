@@ -11,5 +11,7 @@ const struct page_server *shadow_find_go_leader(const struct page_consensus *p);
 bool shadow_find_obstacle(const struct page_consensus *p, bool is_takeover, char ret_text[TEXT_SIZE]);
 /* Writes the `shadow` field of conductor_status. */
 void shadow_put_json(const struct status *s, const struct page_consensus *p, struct text *out);
+/* Writes which blocks a hand-back could lose now, or "". This is the only obstacle that an operator can override. */
+void shadow_describe_missing_blocks(const struct page_consensus *p, char ret_text[TEXT_SIZE]);
 
 #endif

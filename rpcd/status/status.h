@@ -20,6 +20,7 @@ struct shadow_status {
     bool is_configured; /* This node has --shadow.go-rpc. */
     struct shadow_report report;
     unsigned commits_in_flight;
+    unsigned go_voters;    /* The number of voters in the Go cluster, or 0 if it is unknown. */
     uint64_t tokenless_ms; /* When a call without a valid token was last admitted, or 0. */
     char error[TEXT_SIZE]; /* The last failure of one of rpcd's own calls to the Go conductor, or "". */
 };

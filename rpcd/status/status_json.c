@@ -107,6 +107,8 @@ static void put_failover(struct text *o, const struct page_consensus *p, const s
     text_put(o, ",\"failover\":{\"timeouts\":%" PRIu64 ",\"gossip\":\"%s\",\"suspected\":%s,\"empty_blocks\":%" PRIu64,
              heads_timeouts(p, s), status_name_of(NAMES_OF_GOSSIP, heads_gossip(p, s)),
              bool_text(f->suspected_term != 0), f->empty_blocks);
+    text_put(o, ",\"unpublished\":%s,\"misses\":%u", bool_text(s->report.has_published_nothing != 0),
+             s->report.attempt.misses);
     const bool has_rounds = attempt_report_is_sent(&s->report.attempt);
     text_put(o, ",\"attempt\":\"%s\",\"no_peers\":%s,\"lacks_quorum\":%s}",
              has_rounds ? status_name_of(NAMES_OF_ATTEMPT, heads_attempt(p, s)) : "unknown",
@@ -120,14 +122,15 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
         return;
     }
     text_put(o, "{\"age_ms\":%" PRIu64 ",\"ready_reason\":\"%s\",\"paused\":%s,\"sequencing\":%s,\"unsafe_head\":",
-             s->report_age_ms, ready_reason_texts(s->report.reason)->name, bool_text(s->report.paused != 0),
-             bool_text(s->report.sequencing != 0));
+             s->report_age_ms, ready_reason_texts(status_report_readiness(&s->report))->name,
+             bool_text(s->report.paused != 0), bool_text(s->report.sequencing != 0));
     put_block(o, true, &s->report.unsafe_head);
     text_put(o, ",\"safe_head\":");
     put_block(o, true, &s->report.safe_head);
     put_facts(o, p, s);
     put_rank_inputs(o, &s->report);
     put_failover(o, p, s);
+    text_put(o, ",\"applied_index\":%" PRIu64, s->report.applied_index);
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->report.wall_ms, s->report.priority);
 }
 
@@ -206,10 +209,10 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
         const struct page_child *c = &p->children[i];
         if (!status_has_child(p, i))
             continue;
-        text_put(o,
-                 "%s{\"name\":\"%s\",\"state\":\"%s\",\"pid\":%u,\"incarnation\":%u,\"restarts\":%u,\"failures\":%u}",
+        text_put(o, "%s{\"name\":\"%s\",\"state\":\"%s\",\"pid\":%u,\"incarnation\":%u,\"restarts\":%u,\"failures\":%u",
                  i > 0 ? "," : "", status_child_name(i), lifecycle_state_name((enum lifecycle_state)c->state), c->pid,
                  c->incarnation, c->restarts, c->failures);
+        text_put(o, ",\"uptime_ms\":%" PRIu64 "}", c->pid != 0 ? saturating_sub(clock_mono_ms(), c->spawned_ms) : 0);
     }
     text_put(o, "]");
 }
@@ -298,6 +301,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
+    text_put(o, ",\"certificate_expires_with_ca\":%s", bool_text(p->expires_with_ca != 0));
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);
     int id_len = memcmp(p->cluster_id, no_cluster, sizeof no_cluster) == 0 ? 0 : (int)sizeof hex;
     text_put(o,

@@ -136,6 +136,9 @@ void operator_on_orders(struct conductor *c, const struct halt_drain_state *orde
 {
     struct facts *f = &c->facts;
     const bool was_barred = is_barred_from_starting(f);
+    /* A hand-back holds the commits until the op-nodes' current heads are known. */
+    if (orders->shadow_mode == SHADOW_HANDING_BACK && f->controls.orders.shadow_mode != SHADOW_HANDING_BACK)
+        sequencer_request_check(&c->sequencer);
     f->controls.orders = *orders;
     /* A takeover stands for the resume that a new cluster needs. */
     if (orders->shadow_mode == SHADOW_TAKING_OVER)

@@ -116,7 +116,7 @@ MAY_INCLUDE = {
         "ctl/rollout": "ctl fields",
         "ctl/show": "ctl fields findings report",
         "shadow": "core fields rpc",
-        "methods": "core metrics rpc status",
+        "methods": "core fields metrics rpc status",
     },
 }
 # These only look and judge: they send nothing, log nothing and read no clock.

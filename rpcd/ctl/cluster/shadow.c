@@ -2,6 +2,7 @@
  * then make one call. The conductors do everything else, so the command may die at any point. */
 #include "rpcd/ctl/cluster/cluster.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,10 +72,61 @@ static int move_leadership(const struct ctl_request *req, const struct conductor
     return code;
 }
 
+static int check_obstacle(const struct ctl_request *req, const struct conductor_status *s)
+{
+    const char *obstacle = s->shadow.obstacle, *loss = s->shadow.missing_blocks;
+    const bool is_only_loss = strcmp(obstacle, loss) == 0;
+    if (obstacle[0] == '\0' || (is_only_loss && req->is_forced))
+        return CTL_OK;
+    fprintf(stderr, "conductorctl: refused, and nothing was changed: %s\n", obstacle);
+    if (is_only_loss)
+        fprintf(stderr,
+                "conductorctl: waiting loses nothing: see conductorctl doctor. To hand back anyway, add --force\n");
+    else if (loss[0] != '\0')
+        fprintf(stderr, "conductorctl: also, %s\n", loss);
+    return CTL_REFUSED;
+}
+
+/* The clusters may use different names, so only the numbers of voters can be compared. */
+static void warn_of_non_voters(const struct conductor_status *s, bool is_takeover)
+{
+    uint64_t ours = 0;
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_voter && m->readiness != READY_WITNESS)
+            ours++;
+    const uint64_t go = s->shadow.go_voters;
+    if (go != 0 && (is_takeover ? ours > go : go > ours))
+        fprintf(stderr,
+                "conductorctl: warning: Go has %" PRIu64 " voters, and this cluster %" PRIu64 " beside an op-node, so "
+                "a node that is a non-voter now can sequence after the switch. Demote it in both clusters\n",
+                go, ours);
+}
+
+/* Says what the switch costs beyond its purpose, even with --yes, and has the operator confirm a loss of blocks. */
+static int confirm(const struct ctl_request *req, const struct conductor_status *s, bool is_takeover)
+{
+    warn_of_non_voters(s, is_takeover);
+    FOR_EACH_MEMBER (m, s)
+        if (!is_takeover && m->has_published_nothing)
+            fprintf(stderr,
+                    "conductorctl: warning: %s did not publish its blocks when it last led. Go does not replace such a "
+                    "leader, so users get no blocks while Go leads there\n",
+                    m->id);
+    if (!req->is_forced)
+        return CTL_OK;
+    fprintf(stderr, "conductorctl: warning: %s\n",
+            s->shadow.missing_blocks[0] != '\0'
+                ? s->shadow.missing_blocks
+                : "no block is known to be missing, but with --force, a hand-back could lose the newest ones");
+    return req->is_yes || ctl_confirm(req->command, "Losing them is an UNSAFE REORG.", true) ? CTL_OK : CTL_USAGE;
+}
+
 static int begin(const struct ctl_request *req, const struct conductor_status *s, bool is_takeover)
 {
     if (route_check(s, NULL) != ROUTE_OPEN) {
         cluster_explain_route("refused: ", s);
+        if (!is_takeover)
+            fprintf(stderr, "conductorctl: " SHADOW_MANUAL_TEXT "\n");
         return CTL_REFUSED;
     }
     if (!s->shadow.is_used) {
@@ -83,12 +135,12 @@ static int begin(const struct ctl_request *req, const struct conductor_status *s
     }
     if (has_result(s, is_takeover))
         return CTL_OK;
-    if (s->shadow.obstacle[0] != '\0') {
-        fprintf(stderr, "conductorctl: refused, and nothing was changed: %s\n", s->shadow.obstacle);
-        return CTL_REFUSED;
-    }
-    const int code = move_leadership(req, s);
-    return code == CTL_OK ? ask_leader(req, req->method, "[]") : code;
+    int code = check_obstacle(req, s);
+    if (code == CTL_OK)
+        code = confirm(req, s, is_takeover);
+    if (code == CTL_OK)
+        code = move_leadership(req, s);
+    return code == CTL_OK ? ask_leader(req, req->method, req->params) : code;
 }
 
 static int print_result(const struct ctl_request *req, const struct conductor_status *s, bool is_takeover)

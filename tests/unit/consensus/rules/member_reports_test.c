@@ -198,10 +198,33 @@ static void derivation_is_not_current_until_a_stall_has_an_l1_head(void **state)
     assert_false(member_has_derived_past(&members, m, 0));
 }
 
+static uint64_t count_missing(void)
+{
+    member_reports_evaluate(&members, block_index);
+    return member_reports_count_missing_blocks(&members, block_index);
+}
+
+static void a_block_is_missing_unless_a_quorum_of_working_op_nodes_has_it(void **state)
+{
+    (void)state;
+    members_open(3);
+    members.of[2].head = make_block(HEAD_BLOCK - 7, 1);
+    assert_int_equal(count_missing(), 0);
+    members.of[1].head = make_block(HEAD_BLOCK - 2, 1);
+    assert_int_equal(count_missing(), 2);
+    members.of[1].head = make_block(HEAD_BLOCK, 2);
+    assert_int_equal(count_missing(), 7);
+    members.of[2].has_client_fault = true;
+    assert_int_equal(count_missing(), HEAD_BLOCK);
+    members.of[1].is_witness = members.of[2].is_witness = true;
+    assert_int_equal(count_missing(), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(a_majority_is_more_than_half_of_the_configured_voters),
+        MEMBERS_TEST(a_block_is_missing_unless_a_quorum_of_working_op_nodes_has_it),
         MEMBERS_TEST(who_counts_for_a_quorum),
         MEMBERS_TEST(a_shared_op_node_is_represented_by_this_node),
         MEMBERS_TEST(any_difference_makes_it_another_chain),

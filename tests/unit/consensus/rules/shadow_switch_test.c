@@ -77,6 +77,8 @@ static void begin_hand_back(void)
     commit(100);
     assert_true(step());
     assert_int_equal(order(ORDER_VERB_HAND_BACK), ORDER_APPLIED);
+    for (unsigned i = 1; i < MEMBERS; i++)
+        in.members[i].report.done_step = orders.control.serial;
 }
 
 static void assert_cancelled(uint64_t next_mode, const char *why)
@@ -226,6 +228,36 @@ static void a_halted_chain_is_not_handed_back(void **state)
     assert_int_equal(order(ORDER_VERB_HAND_BACK), ORDER_INVALID);
 }
 
+static void a_hand_back_waits_for_members_and_blocks(void **state)
+{
+    (void)state;
+    begin_hand_back();
+    in.missing_blocks = 1;
+    assert_int_equal(mode(), SHADOW_GIVING_HEAD);
+    in.missing_blocks = 2;
+    confirm(0);
+    assert_true(mode() == SHADOW_HANDING_BACK && !step());
+    in.is_forced = true;
+    assert_true(mode() == SHADOW_GIVING_HEAD && !step());
+    in.is_forced = false;
+    in.switch_ms = LIMIT_SWITCH_MS;
+    assert_cancelled(SHADOW_OFF, "lack the newest blocks");
+
+    begin_hand_back();
+    in.is_forced = true;
+    in.members[2].report.done_step = 0;
+    assert_int_equal(mode(), SHADOW_HANDING_BACK);
+    in.members[2].has_applied_switch = true;
+    assert_int_equal(mode(), SHADOW_GIVING_HEAD);
+    in.members[2].report.go_state = GO_UNREACHABLE;
+    in.switch_ms = LIMIT_SWITCH_MS;
+    assert_cancelled(SHADOW_OFF, "did not confirm");
+
+    begin_hand_back();
+    in.members[1].is_drained = true;
+    assert_cancelled(SHADOW_OFF, "drained");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +269,7 @@ int main(void)
         cmocka_unit_test(go_is_not_offered_a_head_that_it_would_ignore),
         cmocka_unit_test(nobody_forwards_before_a_hand_back_is_committed),
         cmocka_unit_test(every_hand_back_ends_by_itself),
+        cmocka_unit_test(a_hand_back_waits_for_members_and_blocks),
         cmocka_unit_test(a_halted_chain_is_not_handed_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

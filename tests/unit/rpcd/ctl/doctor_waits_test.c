@@ -328,7 +328,8 @@ static void test_one_member_with_bad_gossip(void **state)
     assert_string_equal(expect("gossip")->code, "gossip_missing");
     assert_int_equal(verdict.level, VERDICT_WARN);
     expect_part(metrics, "\nop_conductor_gossip_missing 1\n");
-    a->report.failover = (struct failover_report){.gossip = GOSSIP_RECEIVED, .suspected_term = 3};
+    a->report.failover = (struct failover_report){.gossip = GOSSIP_RECEIVED};
+    a->report.has_published_nothing = 1;
     assert_string_equal(expect("gossip")->code, "publishing_suspected");
     assert_int_equal(verdict.level, VERDICT_WARN);
     expect_part(metrics, "\nop_conductor_publishing_suspected 1\n");
