@@ -3,7 +3,9 @@
 #include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
+#include "rpcd/findings/stale_view.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,25 +14,27 @@
 
 static void check_quorum(struct doctor_report *r, const struct conductor_status *s)
 {
-    const unsigned voters = s->voters, reachable = s->reachable_voters;
-    if (reachable < s->quorum)
+    const unsigned voters = s->voters, working = s->working_voters;
+    const char *condition = working < s->reachable_voters ? " with a working disk" : "";
+    if (working < s->quorum)
         doctor_add(r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
                    "start the missing voters, or repair the network between them. Unless it is halted, the chain then "
                    "continues by itself. If they are running, run conductorctl members on one of them: this node may "
                    "be partitioned, or may have been removed while it was down. If the chain cannot wait, or their "
                    "disks are lost, see emergencies.md",
-                   "no quorum: this node reaches %u of %u voters and needs %u, so no block can be committed here",
-                   reachable, voters, s->quorum);
-    else if (reachable == s->quorum && reachable < voters)
-        doctor_add(r, DOCTOR_WARNING, FINDING_QUORUM_AT_RISK, "start the missing voter, or replace it",
-                   "only %u of %u voters are reachable: one more failure loses the quorum", reachable, voters);
+                   "no quorum: this node reaches %u of %u voters%s and needs %u, so no block can be committed here",
+                   working, voters, condition, s->quorum);
+    else if (working == s->quorum && working < voters)
+        doctor_add(r, DOCTOR_WARNING, FINDING_QUORUM_AT_RISK, "start, repair or replace the missing voter",
+                   "only %u of %u voters are reachable%s: one more failure loses the quorum", working, voters,
+                   condition);
     else if (voters < 3)
         doctor_add(r, DOCTOR_WARNING, FINDING_VOTER_COUNT,
                    "add voters with conductorctl add-voter: a cluster of three survives the loss of one",
                    "the cluster has %u voter%s: the chain stalls if one fails", voters, voters == 1 ? "" : "s");
     else
         doctor_pass(r, FINDING_QUORUM_LOST, "%u of %u voters are reachable, and the quorum survives the loss of %u",
-                    reachable, voters, reachable - s->quorum);
+                    working, voters, working - s->quorum);
     if (voters > 2 && voters % 2 == 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_VOTER_COUNT,
                    "add or demote one voter: an even number tolerates no more failures than one voter fewer",
@@ -90,8 +94,10 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
  * because it can be that far ahead without building anything. */
 static void check_commits(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
+    /* Each log entry that the member has applied and this node has not may hold a committed block. */
+    const uint64_t committed = s->consensus_head.number + saturating_sub(m->applied_index, s->applied_index);
     if (m->is_sequencing && (m->is_leader || m->is_current) && m->readiness != READY_OTHER_BRANCH &&
-        s->consensus_head.is_known && m->unsafe_head.number > s->consensus_head.number + DOCTOR_LAG_BLOCKS)
+        s->consensus_head.is_known && m->unsafe_head.number > committed + DOCTOR_LAG_BLOCKS)
         doctor_add(r, DOCTOR_ERROR, FINDING_UNCOMMITTED_BLOCKS,
                    s->halt.kind != HALT_NONE ? "restart op-node there with --sequencer.stopped: it ignores the halt"
                                              : "restart op-node there with --sequencer.stopped. Wait until the other "
@@ -206,18 +212,26 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     /* Forwarding needs no quorum. The finding about shadow mode reports that a takeover would not work. */
     if (s->shadow.mode == SHADOW_ON && s->reachable_voters < s->quorum)
         return;
+    const bool is_stale = stale_view_check(r, s);
     check_leader(r, s);
+    check_log_tail(r, s);
+    if (is_stale) {
+        if (s->working_voters < s->quorum)
+            check_quorum(r, s);
+        doctor_check_connections(r, s);
+        return;
+    }
     check_first_commit(r, s);
     FOR_EACH_MEMBER (m, s)
         check_commits(r, s, m);
     doctor_check_recovery(r, s);
-    check_log_tail(r, s);
     check_quorum(r, s);
     check_progress(r, s);
     doctor_check_publishing(r, s);
     check_failover_targets(r, s);
     FOR_EACH_MEMBER (m, s)
         check_feature_level(r, s, m);
+    doctor_check_connections(r, s);
     doctor_check_members(r, s);
     doctor_check_non_voters(r, s);
 }

@@ -12,14 +12,28 @@
 #define ENDPOINT_LAG_MAX_S 30
 #define NAMES_SIZE 160
 
+static bool is_same_chain(const struct status_chain *a, const struct status_chain *b)
+{
+    return a->l1_id == b->l1_id && a->l2_id == b->l2_id && strcmp(a->genesis, b->genesis) == 0;
+}
+
+static const char *find_chain_fix(const struct conductor_status *s, const struct member_status *m)
+{
+    FOR_EACH_MEMBER (other, s)
+        if (other->chain.is_known && !is_same_chain(&other->chain, &m->chain))
+            return "correct --node.rpc of that conductor, or op-node's --network or --rollup.config. Until then, the "
+                   "cluster ignores that op-node";
+    return "no op-node is known to follow the chain in the Raft storage. Only if you have given that chain up for a "
+           "new "
+           "genesis, see 'Reuse hosts from an old cluster' in docs/reference/deployment.md. Otherwise correct "
+           "--node.rpc, or op-node's --network or --rollup.config";
+}
+
 static void check_chain(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
-    static const char fix[] = "correct --node.rpc of that conductor, or op-node's --network or --rollup.config. Until "
-                              "then, the cluster ignores that op-node";
+    const char *fix = find_chain_fix(s, m);
     const struct status_chain *ours = &s->chain, *theirs = &m->chain;
-    const bool is_same =
-        ours->l1_id == theirs->l1_id && ours->l2_id == theirs->l2_id && strcmp(ours->genesis, theirs->genesis) == 0;
-    if (ours->is_known && theirs->is_known && !is_same)
+    if (ours->is_known && theirs->is_known && !is_same_chain(ours, theirs))
         doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix,
                    "op-node of %s follows another chain: id %" PRIu64 " on L1 %" PRIu64
                    ", genesis %.18s. The cluster's chain has id %" PRIu64 " on L1 %" PRIu64 ", genesis %.18s",

@@ -25,17 +25,33 @@ static const char *find_connection_fix(const struct member_status *m)
            "fails, run conductorctl invite";
 }
 
-static void report_absence(struct doctor_report *r, const struct member_status *m)
+void doctor_check_connections(struct doctor_report *r, const struct conductor_status *s)
 {
-    char absence[MEMBER_ABSENCE_SIZE];
-    member_describe_absence(m, absence);
-    if (m->is_reachable)
-        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_NOT_REPORTING,
-                   "wait if it has just started. Otherwise its supervisor process hangs: restart op-conductor there",
-                   "%s at %s is reachable, but %s", m->id, m->addr, absence);
-    else
+    FOR_EACH_MEMBER (m, s) {
+        char absence[MEMBER_ABSENCE_SIZE];
+        if (m->is_reachable)
+            continue;
+        member_describe_absence(m, absence);
         doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m), "%s at %s is %s%s%s", m->id,
                    m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
+    }
+}
+
+/* From here, a member that cannot connect to this node looks like one whose supervisor hangs. The member itself can
+ * tell which it is. */
+static void report_missing_reports(struct doctor_report *r, const struct conductor_status *s,
+                                   const struct member_status *m)
+{
+    const char *fix = "wait if it has just started. Otherwise run conductorctl doctor on that machine: either its "
+                      "supervisor process hangs, or it cannot connect to this node's consensus port";
+    if (m->is_self && member_is_needed_for_quorum(s, m))
+        fix =
+            "wait if it has just started. Otherwise its supervisor process hangs. The quorum needs its vote, so bring "
+            "the other voters back first";
+    else if (m->is_self)
+        fix = "wait if it has just started. Otherwise its supervisor process hangs: restart op-conductor here";
+    doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_NOT_REPORTING, fix,
+               "%s at %s is reachable, but not reporting its status", m->id, m->addr);
 }
 
 static void check_clock(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
@@ -100,8 +116,9 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
         doctor_add(r, DOCTOR_ERROR, FINDING_FIRST_BLOCK_WAITING,
                    "start that node. If it cannot have newer blocks, pass op-node's head to conductorctl adopt-head",
                    "the first block waits until %s has reported its head", m->id);
-    if (!m->is_current && !m->is_self) {
-        report_absence(r, m);
+    if (!m->is_current) {
+        if (m->is_reachable && (m->has_report || !m->is_self))
+            report_missing_reports(r, s, m);
         return;
     }
     if (m->refusal_reason != REASON_NONE)
@@ -112,7 +129,7 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     if (m->version[0] != '\0' && s->version[0] != '\0' && strcmp(m->version, s->version) != 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_VERSION_SKEW, "upgrade all nodes to the same version, the leader last",
                    "%s runs %s, this node %s", m->id, m->version, s->version);
-    if (m->readiness == READY_WITNESS)
+    if (m->readiness == READY_WITNESS || member_disk_hangs(m))
         return;
     check_readiness(r, s, m);
     if (!expected_outdated_heads(m))
@@ -134,7 +151,13 @@ void doctor_check_disks(struct doctor_report *r, const struct conductor_status *
     FOR_EACH_MEMBER (m, s) {
         const uint64_t reported_ms = m->is_current ? m->disk_ms : 0;
         const uint64_t disk_ms = m->is_self ? s->disk_ms : reported_ms;
-        if (disk_ms > limit_slow_disk_ms(&pace))
+        if (disk_ms >= LIMIT_DISK_HANG_MS)
+            doctor_add(r, DOCTOR_ERROR, FINDING_DISK_HANGS,
+                       "repair the disk of its --raft.storage.dir, or replace that node. Until then, keep the other "
+                       "voters running",
+                       "the disk of %s hangs: a write has taken %" PRIu64 " s so far, so it stores no blocks", m->id,
+                       disk_ms / 1000);
+        else if (disk_ms > limit_slow_disk_ms(&pace))
             doctor_add(
                 r, DOCTOR_WARNING, FINDING_SLOW_DISK,
                 "put --raft.storage.dir on a dedicated local disk with power-loss protection",

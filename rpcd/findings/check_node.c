@@ -169,8 +169,8 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
 {
     if (s->readiness == READY_SPLIT_BRAIN)
         doctor_add(r, DOCTOR_ERROR, FINDING_SPLIT_BRAIN,
-                   "stop this conductor, move its storage directory away, and start it. Then run conductorctl "
-                   "add-voter on any member of the cluster that sequences",
+                   "look for the cluster that sequences. If it has a leader, stop this conductor, move its storage "
+                   "directory away, and start it. Then run conductorctl add-voter on any member of that cluster",
                    "possible split brain: op-node receives blocks that no member of this cluster builds");
     else if (s->readiness == READY_LAGGING)
         doctor_add(r, DOCTOR_WARNING, FINDING_OP_NODE_LAGGING,
@@ -198,7 +198,7 @@ static void check_operator_mode(struct doctor_report *r, const struct conductor_
                    "the leader override is on: this node claims to be the leader regardless of Raft");
 }
 
-static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t expires_s, const char *purpose,
+static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t expires_s, const char *subject,
                          const char *fix)
 {
     const time_t expires = (time_t)expires_s, now = time(NULL);
@@ -208,10 +208,9 @@ static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t
         return;
     (void)strftime(date, sizeof date, "%Y-%m-%d", gmtime_r(&expires, &day));
     if (expires < now)
-        doctor_add(r, DOCTOR_ERROR, code, fix, "the certificate for %s expired on %s, so new connections are rejected",
-                   purpose, date);
+        doctor_add(r, DOCTOR_ERROR, code, fix, "%s expired on %s, so new connections are rejected", subject, date);
     else
-        doctor_add(r, DOCTOR_WARNING, code, fix, "the certificate for %s expires on %s", purpose, date);
+        doctor_add(r, DOCTOR_WARNING, code, fix, "%s expires on %s", subject, date);
 }
 
 static void check_certificates(struct doctor_report *r, const struct conductor_status *s)
@@ -220,11 +219,18 @@ static void check_certificates(struct doctor_report *r, const struct conductor_s
         doctor_add(r, DOCTOR_ERROR, FINDING_CERTIFICATE_UNUSABLE,
                    "the conductor's log says what is wrong with them. Fix them now, because a restart would fail",
                    "the certificate files have changed, and cannot be used");
-    check_expiry(r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s, "mTLS between conductors",
-                 "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed");
-    check_expiry(r, FINDING_RPC_CERTIFICATE_EXPIRING, s->rpc_certificate_expires_s, "the RPC port",
+    if (s->expires_with_ca)
+        check_expiry(
+            r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s,
+            "the CA of the certificate for mTLS between conductors",
+            "a new certificate from that CA would not help. See 'Rotate the CA' in access.md. No restart is needed");
+    else
+        check_expiry(r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s,
+                     "the certificate for mTLS between conductors",
+                     "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed");
+    check_expiry(r, FINDING_RPC_CERTIFICATE_EXPIRING, s->rpc_certificate_expires_s, "the certificate for the RPC port",
                  "renew it with conductorctl pki issue NAME,HOST, and replace the files of --rpc.tls.cert and "
-                 "--rpc.tls.key. No restart is needed");
+                 "--rpc.tls.key. If its CA expires too, replace that first. No restart is needed");
 }
 
 static void check_flashblocks(struct doctor_report *r, const struct conductor_status *s)
@@ -255,8 +261,9 @@ void doctor_check_retention(struct doctor_report *r, const struct conductor_stat
                    s->retained.blocks, (double)s->retained.limit_bytes / 1e6);
     if (s->retained.damaged > 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_DAMAGED,
-                   "check the disk of --raft.storage.dir. Payloads that are still needed are fetched from any member "
-                   "that has them. A restart of this conductor clears the count",
+                   "check the disk of --raft.storage.dir, and replace it only while the other members have a leader. "
+                   "Payloads that are still needed are fetched from any member that has them, and a snapshot replaces "
+                   "damaged log entries. A restart of this conductor clears the count",
                    "retained payloads or files that were damaged or missing: %" PRIu64, s->retained.damaged);
 }
 

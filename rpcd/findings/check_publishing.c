@@ -2,13 +2,17 @@
 #include "rpcd/findings/findings.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 static void check_member(struct doctor_report *r, const struct member_status *m)
 {
-    if (m->is_suspected)
-        doctor_add(r, DOCTOR_WARNING, FINDING_PUBLISHING_SUSPECTED,
-                   "check the signer, the sequencer key and the peers of its op-node. After the repair, restart that "
-                   "op-node or transfer leadership to it",
+    char fix[DOCTOR_FIX_SIZE];
+    snprintf(fix, sizeof fix,
+             "check the signer, the sequencer key and the peers of its op-node. After the repair, run conductorctl "
+             "transfer %.128s. This finding ends when that node publishes a block, or when its op-node restarts",
+             m->id);
+    if (m->has_published_nothing)
+        doctor_add(r, DOCTOR_WARNING, FINDING_PUBLISHING_SUSPECTED, fix,
                    "%s is suspected of not publishing blocks: while it led, no follower received them by gossip",
                    m->id);
     if (!m->is_leader && m->gossip == GOSSIP_MISSING)

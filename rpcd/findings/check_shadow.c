@@ -41,6 +41,23 @@ void doctor_describe_shadowing(const struct conductor_status *s, char ret[DOCTOR
         phrase_add(ret, DOCTOR_TEXT_SIZE, "A takeover would work now.");
 }
 
+/* op-node asks our port who leads before it starts to sequence, but Go's health check bypasses that port. */
+static void check_absent_shadows(struct doctor_report *r, const struct conductor_status *s)
+{
+    const char *fix =
+        "run conductorctl doctor on that machine, because this node may be the one that is cut off. If our "
+        "conductor is down there, start it";
+    if (s->is_leader && s->has_lease)
+        fix = "start our conductor there. If it is down and will stay down, stop the Go conductor there too, provided "
+              "that Go keeps its quorum";
+    FOR_EACH_MEMBER (m, s)
+        if (!m->is_reachable && m->readiness != READY_WITNESS)
+            doctor_add(r, DOCTOR_WARNING, FINDING_SHADOW_DOWN, fix,
+                       "our conductor on %s does not answer. If it is down, Go's failover is at risk: Go can still "
+                       "elect that node, whose op-node cannot sequence, and the chain then stalls",
+                       m->id);
+}
+
 static void check_shadowing(struct doctor_report *r, const struct conductor_status *s)
 {
     char text[DOCTOR_TEXT_SIZE];
@@ -59,6 +76,7 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
     else
         doctor_advise(r, FINDING_SHADOWING, "when the trial has convinced you, run conductorctl shadow take-over", "%s",
                       text);
+    check_absent_shadows(r, s);
     if (s->self->go.state == GO_UNREACHABLE)
         doctor_add(r, DOCTOR_WARNING, FINDING_GO_UNREACHABLE,
                    "start the Go conductor on the port that --shadow.go-rpc names",

@@ -1,6 +1,8 @@
 /* Collects findings in a report, picks the most important one, and encodes them as JSON. */
 #include "rpcd/findings/findings.h"
 
+#include "rpcd/findings/stale_view.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -133,8 +135,10 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
     doctor_check_node(r, s);
     doctor_check_client(r, s);
     doctor_check_cluster(r, s);
-    doctor_check_l1(r, s);
-    doctor_check_evidence(r, s);
+    if (stale_view_find_cause(s) == NULL) {
+        doctor_check_l1(r, s);
+        doctor_check_evidence(r, s);
+    }
     doctor_check_disks(r, s);
     return r;
 }

@@ -79,16 +79,17 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s);
 /* Checks whether the voters could confirm an L1 reorg. Also reports faulty L1 endpoints, and op-nodes that are shared
  * by several members or follow another chain. */
 void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s);
-/* Checks the members' fsync latency. */
+/* Checks for disks that are slow or hang. */
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_node. They report the node's wait reason and hold-down, and problems with its retained
  * payloads. */
 void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s);
-/* Parts of doctor_check_cluster. They check for lost or rejected blocks, missing gossip, faults of single members, and
- * non-voters that should be promoted. */
+/* Parts of doctor_check_cluster. They check for lost or rejected blocks, missing gossip, unreachable members, faults of
+ * the others, and non-voters that should be promoted. */
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_connections(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s);
 /* Returns whether the node is a member of a cluster, and adds a finding if it is not. */

@@ -2,6 +2,7 @@
 
 #include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
+#include "rpcd/findings/stale_view.h"
 #include "rpcd/report/phrase.h"
 #include "rpcd/report/status_words.h"
 #include "shared/proto/ready_reason.h"
@@ -36,7 +37,7 @@ struct member_state verdict_member_state(const struct conductor_status *s, const
     const bool looks_ready = own == READY_OK || own == READY_WITNESS;
     if (!m->is_reachable)
         return (struct member_state){"unreachable", "unreachable", true};
-    if (looks_ready && (s->reachable_voters < s->quorum || lacks_lease))
+    if (looks_ready && (s->working_voters < s->quorum || lacks_lease))
         return (struct member_state){"no_quorum", "no quorum", true};
     if (looks_ready && !s->has_leader)
         return (struct member_state){"no_leader", "no leader", true};
@@ -62,6 +63,9 @@ static void append_impact(const struct conductor_status *s, enum finding_id outa
     case FINDING_CONSENSUS_DOWN:
     case FINDING_NO_CLUSTER:
         APPEND(v, "this node can neither vote nor lead");
+        return;
+    case FINDING_STALE_VIEW:
+        APPEND(v, "this node's view of the cluster is stale, so ask another member");
         return;
     case FINDING_COMMITS_ELSEWHERE:
     case FINDING_UNCOMMITTED_BLOCKS:
@@ -93,8 +97,12 @@ static void append_cause(const struct conductor_status *s, const struct doctor_f
     case FINDING_NO_CLUSTER:
         APPEND(v, "it is not in a cluster yet");
         break;
+    case FINDING_STALE_VIEW:
+        APPEND(v, "%s", stale_view_find_cause(s));
+        break;
     case FINDING_QUORUM_LOST:
-        APPEND(v, "it reaches %u of %u voters, and a quorum needs %u", s->reachable_voters, s->voters, s->quorum);
+        APPEND(v, "it reaches %u of %u voters%s, and a quorum needs %u", s->working_voters, s->voters,
+               s->working_voters < s->reachable_voters ? " with a working disk" : "", s->quorum);
         break;
     case FINDING_NO_LEADER:
         APPEND(v, "it knows no leader");
@@ -184,11 +192,15 @@ static void append_failover_targets(const struct conductor_status *s, struct ver
         const bool is_witness = m->is_current && m->readiness == READY_WITNESS;
         if (!m->is_voter || m->is_leader || is_witness)
             continue;
-        if (member_is_ready(m))
+        char faults[128] = "";
+        if (!member_is_ready(m))
+            phrase_list(faults, sizeof faults, ", ", verdict_member_state(s, m).text);
+        if (m->is_current && m->has_published_nothing)
+            phrase_list(faults, sizeof faults, ", ", "did not publish its blocks when it last led");
+        if (faults[0] == '\0')
             ready++;
         else
-            phrase_add(others, sizeof others, "%s%s (%s)", others[0] != '\0' ? ", " : "", m->id,
-                       verdict_member_state(s, m).text);
+            phrase_add(others, sizeof others, "%s%s (%s)", others[0] != '\0' ? ", " : "", m->id, faults);
     }
     if (s->voters == 1)
         APPEND(v, "; it is the only voter.");
