@@ -128,7 +128,7 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
 {
     unsigned can_lead = 0, can_sequence = 0;
     FOR_EACH_MEMBER (m, status) {
-        if (m->is_self || !m->is_voter || !m->is_reachable || declines_leadership(m, m->readiness))
+        if (m->is_self || !member_is_working_voter(m) || declines_leadership(m, m->readiness))
             continue;
         can_lead++;
         if (!rules_out_sequencing(m->readiness))
@@ -138,9 +138,9 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is the only voter. Add one with conductorctl add-voter",
                  status->leader_id);
     else if (can_lead == 0)
-        snprintf(
-            ret_why, PREFLIGHT_WHY_SIZE,
-            "no other voter can lead: each is unreachable, stopped, drained or a witness (see conductorctl status)");
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE,
+                 "no other voter can lead: each is unreachable, stopped, drained or a witness, or its disk hangs (see "
+                 "conductorctl status)");
     else if (can_sequence == 0 && depends_on_leader(status))
         snprintf(ret_why, PREFLIGHT_WHY_SIZE,
                  "the chain would stop: the other voters are paused or cannot sequence (see conductorctl status). %s. "

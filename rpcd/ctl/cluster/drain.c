@@ -31,10 +31,33 @@ static bool may_drain(const struct conductor_status *status, const char *name)
     return !status->is_leader || !member->is_voter || member->is_drained || preflight_has_other_ready(status, name);
 }
 
+/* A drain precedes maintenance, so it must not suggest that a voter can be stopped while the quorum needs it. Beside an
+ * unreachable voter this is only a warning, because scripts drain a failing leader in that state. A voter whose disk
+ * hangs looks alive to such scripts, so then the drain needs --force. Returns whether the drain may proceed. */
+static bool check_quorum(const struct ctl_request *req, const struct conductor_status *status, const char *name)
+{
+    const struct member_status *member = member_find(status, name);
+    if (!status->is_leader || !member_is_needed_for_quorum(status, member))
+        return true;
+    FOR_EACH_MEMBER (m, status) {
+        if (!m->is_voter || !member_disk_hangs(m) || req->is_forced)
+            continue;
+        fprintf(stderr,
+                "conductorctl: refused: the disk of %s hangs, so the chain would stop during the maintenance of %s. "
+                "Repair or replace that voter first. To drain anyway, add --force\n",
+                m->id, name);
+        return false;
+    }
+    fprintf(stderr,
+            "conductorctl: warning: another voter has failed, so the chain stops if you stop the conductor of %s\n",
+            name);
+    return true;
+}
+
 static int send_order(const struct ctl_request *req, const char *method)
 {
     cJSON *result = NULL;
-    char *params = cluster_make_params(req->words[0], NULL, req->is_forced);
+    char *params = cluster_make_params(req->member, NULL, req->is_forced);
     const int code = ctl_ask(stderr, req, method, params, &result);
     free(params);
     cJSON_Delete(result);
@@ -47,7 +70,12 @@ int ctl_drain(const struct ctl_request *req)
     struct conductor_status *status = cluster_wait(req, may_drain, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
     const bool is_allowed = req->is_forced || may_drain(status, name);
     const bool has_target = preflight_has_other_ready(status, name);
+    const bool endangers_quorum = is_allowed && !check_quorum(req, status, name);
+    if (status->shadow.mode != SHADOW_OFF)
+        fprintf(stderr, "conductorctl: warning: the Go op-conductor is in charge, and ignores drains\n");
     ctl_status_free(status);
+    if (endangers_quorum)
+        return CTL_REFUSED;
     if (!is_allowed) {
         fprintf(stderr,
                 "conductorctl: refused: no voter but %s is ready, so the chain would stop (see conductorctl status). "

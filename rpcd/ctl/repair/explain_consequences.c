@@ -9,9 +9,10 @@
 
 struct impact {
     const struct conductor_status *status;
-    unsigned voters, reachable; /* Both counts exclude the node that stops or loses its vote. */
-    char unreachable[256];      /* The names of the unreachable voters, as in "b, c". */
-    char ready[256];            /* The names of the ready voters, as in "b or c". */
+    unsigned voters, working; /* Both counts exclude the node that stops or loses its vote. */
+    char failed[256];         /* The names of the voters that do not work, as in "b, c". */
+    bool has_hung_disk;       /* That is the fault of one of them. */
+    char ready[256];          /* The names of the ready voters, as in "b or c". */
     char *out;
     size_t size;
 };
@@ -24,11 +25,12 @@ static void count_voters(struct impact *o, const char *leaving)
         if (!m->is_voter || strcmp(m->id, leaving) == 0)
             continue;
         o->voters++;
-        if (!m->is_reachable) {
-            phrase_list(o->unreachable, sizeof o->unreachable, ", ", m->id);
+        if (!member_is_working_voter(m)) {
+            phrase_list(o->failed, sizeof o->failed, ", ", m->id);
+            o->has_hung_disk = o->has_hung_disk || member_disk_hangs(m);
             continue;
         }
-        o->reachable++;
+        o->working++;
         if (member_is_ready(m))
             phrase_list(o->ready, sizeof o->ready, " or ", m->id);
     }
@@ -56,14 +58,14 @@ static void describe_quorum_margin(struct impact *o)
 {
     unsigned needed = o->voters / 2 + 1;
     APPEND(o, " %u voter%s", o->voters, o->voters == 1 ? " remains" : "s remain");
-    if (o->reachable < o->voters)
-        APPEND(o, ", but these are unreachable: %s", o->unreachable);
-    if (o->reachable < needed)
+    if (o->working < o->voters)
+        APPEND(o, ", but these are unreachable%s: %s", o->has_hung_disk ? " or have a disk that hangs" : "", o->failed);
+    if (o->working < needed)
         APPEND(o, ". NO BLOCK CAN BE COMMITTED and no member added or removed until the quorum is restored.");
-    else if (o->reachable == needed)
+    else if (o->working == needed)
         APPEND(o, ". The chain stops if one more fails.");
     else
-        APPEND(o, ". The chain survives the loss of %u more.", o->reachable - needed);
+        APPEND(o, ". The chain survives the loss of %u more.", o->working - needed);
 }
 
 static bool describe_member_change(struct impact *o, const struct conductor_status *status, const char *command,
