@@ -47,13 +47,14 @@ _conductorctl() {
             restore) words='--dry-run' ;;
             resume) words='--node --all' ;;
             settings) words='--node' ;;
+            shadow) words='--force' ;;
             status) words='--node --watch' ;;
             stop) words='--node' ;;
             timeline) words='--since --limit --follow' ;;
             transfer) words='--if-healthy --force' ;;
             unpause) words='--node --all' ;;
-            wait-ready) words='--node --ready --leading --timeout' ;;
-            add-nonvoter|add-voter|backup|discarded|help|invite|payload|pki|report|rollout|shadow|token|undrain) words='' ;;
+            wait-ready) words='--node --ready --leading --publishing --timeout' ;;
+            add-nonvoter|add-voter|backup|discarded|help|invite|payload|pki|report|rollout|token|undrain) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))

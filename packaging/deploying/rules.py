@@ -10,6 +10,7 @@ from deploying.hosts import Host
 
 VOTER = 0
 CONTACT_MS = 2000  # Defines "reachable" for releases whose status lacks that field.
+DISK_HANG_MS = 10_000  # Releases before 0.5.0 call a member with such a write "ready".
 
 
 @dataclasses.dataclass
@@ -18,6 +19,9 @@ class Member:
     is_voter: bool
     is_alive: bool
     sequences: bool
+    disk_hangs: bool
+    gossip: str  # Empty if its release does not report that.
+    published_nothing: bool
 
 
 def find_observer(hosts: list[Host]) -> Host | None:
@@ -39,8 +43,13 @@ def find_members(hosts: list[Host]) -> dict[str, Member]:
         age_ms = server.get("contact_age_ms")
         is_heard = server.get("connected", True) and age_ms is not None and age_ms < CONTACT_MS
         is_alive = server["id"] == observer.name or server.get("reachable", is_heard)
+        report = server.get("record") or {}
+        failover = report.get("failover") or {}
         members[server["id"]] = Member(server["addr"], server["suffrage"] == VOTER, is_alive,
-                                       is_alive and bool((server.get("record") or {}).get("sequencing")))
+                                       sequences=is_alive and bool(report.get("sequencing")),
+                                       disk_hangs=(report.get("disk_ms") or 0) >= DISK_HANG_MS,
+                                       gossip=failover.get("gossip", ""),
+                                       published_nothing=bool(failover.get("unpublished")))
     return members
 
 
@@ -133,9 +142,11 @@ def joins_as_voter(host: Host, hosts: list[Host]) -> bool:
 
 def choose_next(left: list[Host], hosts: list[Host]) -> Host:
     """First those that the cluster does without already, and the leader last."""
-    voters = [name for name, member in find_members(hosts).items() if member.is_voter]
-    return min(left, key=lambda host: (host.is_shadowing and host.sequences, host.is_well,
-                                       host.leader == host.name, host.name in voters, host.reason != "held_down"))
+    members = find_members(hosts)
+    voters = [name for name, member in members.items() if member.is_voter]
+    silent = [name for name, member in members.items() if member.published_nothing]
+    return min(left, key=lambda host: (host.is_shadowing and host.sequences, host.is_well, host.leader == host.name,
+                                       host.name in voters, host.reason != "held_down", host.name not in silent))
 
 
 def find_successors(host: Host, hosts: list[Host]) -> list[str]:
@@ -160,7 +171,7 @@ def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
         if not (other.is_well if host.is_well else other.leader):
             return f"{other.name} is not ready: {other.reason}"
     voters = {name for name, member in members.items() if member.is_voter}
-    dead = {name for name in voters if not members[name].is_alive}
+    dead = {name for name in voters if not members[name].is_alive or members[name].disk_hangs}
     if (dead or is_sequencing(hosts)) and 2 * len(voters - dead - {host.name}) <= len(voters):
         return "the other voters are no majority" + (f" without {' and '.join(sorted(dead))}" if dead else "")
     # Beside a voter in hold-down, the last ready voter may be the only one that can sequence.

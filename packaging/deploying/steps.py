@@ -9,17 +9,19 @@ import tarfile
 import time
 from typing import Callable
 
-from deploying import rules
+from deploying import canary, rules
 from deploying.files import Release
 from deploying.hosts import ANSWERS, Host
-from deploying.ssh import RemoteFailure, check_host, remote, survey
+from deploying.ssh import CALL_TIMEOUT_S, RemoteFailure, check_host, remote, survey
 from deploying.syntax import Failure, join_entry
 
 OF_ARCHIVE = ("install", "bin", "libexec", "files")  # not all of its directory: the CA's key may lie there
 INSTALL_TIMEOUT_S = 900  # and the waits
 SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
 NEEDS_RESTART = 75  # the exit code of install --no-restart
+USAGE_ERROR = 2  # the exit code of conductorctl
 NO_SUCH_VERSION = str(2 ** 52)
+CONDUCTORCTL = '/usr/bin/conductorctl "$@"'
 # Many machines run no programs in /tmp.
 INSTALL = """
 place=$(mktemp -d /var/lib/op-conductor-deploy.XXXXXX) || exit
@@ -40,7 +42,9 @@ class Job:
     keys: pathlib.Path | None
     wait_s: int
     force: bool
+    needs_canary: bool = True  # until a host that this run has changed has passed the test
     had_leader: bool = False
+    was_publishing: bool = False
 
     @property
     def reached(self) -> list[Host]:
@@ -53,6 +57,7 @@ class Job:
             if host.ssh_error:
                 say(f"{host.name}: is unreachable. {host.ssh_error}")
         self.had_leader |= any(host.leader for host in self.hosts)
+        self.was_publishing |= canary.is_publishing(self.hosts)
         if self.reached != asked:  # That host may have died after the leader reported it as alive.
             time.sleep(rules.CONTACT_MS / 1000)
             self.survey()
@@ -127,7 +132,7 @@ def reloadable_variables(host: Host) -> set[str]:
 def conductorctl(host: Host, *words: str) -> str:
     """Returns the error, or ""."""
     try:
-        remote(host, '/usr/bin/conductorctl "$@"', *words)
+        remote(host, CONDUCTORCTL, *words)
     except RemoteFailure as e:
         return e.said or str(e)
     return ""
@@ -182,6 +187,60 @@ def add_members(job: Job) -> None:
         raise Failure(obstacle)
 
 
+# ---- the canary ----
+
+def move_leadership(job: Job, via: Host, name: str) -> str:
+    """Returns the error, or "". A failed transfer costs blocks, so this waits for the target and then tries once."""
+    job.wait_for(lambda: "" if canary.can_get_leadership(name, job.hosts) else "it is not ready")
+    error = conductorctl(via, "transfer", name)
+    # The call also fails if it meets a failover, which may have the same target.
+    return job.wait_for(lambda: "" if canary.find_leader(job.hosts) == name else last_line(error), is_brief=True)
+
+
+def last_line(said: str) -> str:
+    return said.strip().rpartition("\n")[2].replace("conductorctl: ", "")
+
+
+def await_gossip(job: Job, host: Host) -> str:
+    """Returns why the leader `host` has failed the test, or ""."""
+    try:
+        said = remote(host, CONDUCTORCTL, "wait-ready", "--publishing", "--timeout", str(job.wait_s),
+                      timeout_s=job.wait_s + CALL_TIMEOUT_S)
+    except RemoteFailure as e:
+        if e.code == USAGE_ERROR:
+            say(f"{host.name}: is not tested, because its release cannot confirm gossip")
+            return ""
+        said = e.said
+    if "publishes its blocks" not in said:
+        return last_line(said) or "it does not answer"
+    say(f"{host.name}: has passed: another member has received its blocks by gossip")
+    return ""
+
+
+def test_canary(job: Job, host: Host, left: list[Host]) -> bool:
+    """Returns whether the host could be tested, and raises Failure if it fails. `left` are the hosts yet to change."""
+    job.wait_for(lambda: host.reason if canary.may_sequence(host, job.hosts) and not host.is_well else "",
+                 is_brief=True)
+    former = canary.find_leader(job.hosts)
+    unchanged = [other.name for other in left if other.needs_restart]
+    if obstacle := canary.obstacle_to_test(host, job.hosts, job.was_publishing, former in unchanged):
+        say(f"{host.name}: is not tested as the canary, because {obstacle}")
+        return False
+    say(f"{host.name}: is the canary, and leads until another member receives its blocks by gossip")
+    problem = move_leadership(job, host, host.name) or await_gossip(job, host)
+    if problem or former not in unchanged:
+        job.survey()
+        fallback = canary.choose_fallback(host, former, unchanged, job.hosts) if problem else former
+        via = next((other for other in job.reached if other.name == fallback), host)
+        error = move_leadership(job, via, fallback)
+        say(f"{fallback}: did not get leadership back: {error}" if error else f"{fallback}: leads")
+    if problem:
+        raise Failure(f"the canary {host.name} has failed: {problem}. Check its sequencer key, its signer and its "
+                      f"peers. It keeps the new settings. Not changed: {', '.join(unchanged) or 'no host'}. "
+                      "Correct the settings and run this again, or skip the test with --no-canary")
+    return True
+
+
 # ---- updates ----
 
 def hand_over(job: Job, host: Host) -> str:
@@ -198,6 +257,18 @@ def hand_over(job: Job, host: Host) -> str:
         return "no other member has built blocks as the leader. Their new settings may be wrong"
 
     return conductorctl(host, "transfer", *target) or job.wait_for(find_obstacle)
+
+
+def restart(job: Job, host: Host) -> None:
+    """A restart ends a pause, but the operator who ordered it may still be working on that op-node."""
+    keeps_pause = host.status.get("paused") and "OP_CONDUCTOR_PAUSED" not in host.changes
+    job.change(host, "upgrading")
+    if not keeps_pause:
+        return
+    job.wait_for(lambda: "" if host.leader else host.reason, is_brief=True)
+    if not host.status.get("paused"):
+        error = conductorctl(host, "pause")
+        say(f"warning: {host.name}: is no longer paused: {error}" if error else f"{host.name}: is paused again")
 
 
 def reload(job: Job, host: Host) -> None:
@@ -237,12 +308,14 @@ def update_members(job: Job, left: list[Host]) -> str:
             return (f"a restart of {host.name} could stop the chain: {obstacle}. Not restarted yet: "
                     f"{', '.join(other.name for other in left if other.needs_restart)}. Fix that and run this again")
         if host.needs_restart and not host.ssh_error:
-            job.change(host, "upgrading")
+            restart(job, host)
         elif not host.ssh_error:
             reload(job, host)
             if host.needs_restart:
                 continue
         left.remove(host)
+        if host.needs_restart and job.needs_canary and not host.ssh_error:
+            job.needs_canary = not test_canary(job, host, left)
     return ""
 
 
@@ -250,11 +323,19 @@ def carry_out(job: Job) -> None:
     was_sequencing = rules.is_sequencing(job.hosts)
     # Only a host that has no storage, or that says so itself, is certain to be outside the quorum.
     new = [host for host in job.reached if host.needs_list and not host.leader and (host.is_new or host.status)]
+    old = [host for host in job.reached if host not in new]
+    if job.needs_canary and any(host.needs_restart for host in job.reached):
+        job.wait_for(lambda: "no block is published" if canary.may_start_publishing(job.hosts) else "", is_brief=True)
     for host in new:
         job.change(host, "setting up")
     if job.had_leader:  # first, so that the restarts can count on the new members
         add_members(job)
-    problem = update_members(job, [host for host in job.reached if host not in new])
+        for host in new:  # The old hosts need a canary of their own, because they may get other changes.
+            if job.needs_canary and test_canary(job, host, old):
+                break
+    if job.needs_canary and (earlier := canary.find_earlier_canary(old, job.hosts)) and earlier not in new:
+        test_canary(job, earlier, old)
+    problem = update_members(job, old)
     if not problem:  # The updates may have brought back the leader, or a new host that did not start before.
         add_members(job)
         problem = update_members(job, [])

@@ -228,6 +228,8 @@ static int check_combination(struct ctl_request *ret)
         return fail(ret, "--watch and --json cannot be combined");
     if (ret->is_ready && ret->is_leading)
         return fail(ret, "--ready and --leading cannot be combined");
+    if (ret->is_ready && ret->is_publishing)
+        return fail(ret, "--ready and --publishing cannot be combined");
     if (ret->node != NULL && (ret->is_all || ret->is_rolling))
         return fail(ret, "--node and %s cannot be combined", ret->is_all ? "--all" : "--rolling");
     if (ret->is_if_healthy && (ret->is_forced || ret->word_count != 1))

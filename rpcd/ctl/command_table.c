@@ -83,8 +83,11 @@ const struct command command_table[] = {
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .summary = "wait until this node is ready to take over",
      .description =
          "Waits until this node knows a leader and is ready to take over sequencing, or is a witness. Use it between "
-         "the steps of a rolling upgrade. On timeout it exits with 4, or with 3 if the conductor is unreachable.",
+         "the steps of a rolling upgrade. On timeout it exits with 4, or with 3 if the conductor is unreachable.\n\n"
+         "A ready node can still have a wrong sequencer key. To test that, transfer leadership to it and use "
+         "`--publishing`, which also exits with 4 if the node loses leadership.",
      .examples = "conductorctl wait-ready\n"
+                 "conductorctl wait-ready --publishing --node seq-2\n"
                  "conductorctl wait-ready --leading --timeout 120",
      .manual = "upgrading.md"},
     {"halt", "", 0, 0, COMMAND_CONFIRMS, METHOD_COUNT, ctl_halt, .summary = "halt block production until resume",
@@ -170,7 +173,8 @@ const struct command command_table[] = {
     {"shadow take-over", "", 0, 0, COMMAND_CONFIRMS, METHOD_TAKE_OVER, ctl_switch_control,
      .summary = "take over the chain from the Go op-conductor",
      .description = "Makes this shadowing cluster commit the chain's blocks from the next one on, and pauses the Go "
-                    "conductors. It refuses unless all members of both clusters answer and all voters are ready. "
+                    "conductors. It refuses unless all members of both clusters answer, all voters are ready, and each "
+                    "paused Go conductor is beside a drained member. "
                     "`status` shows whether it would work. You can repeat the command.",
      .risks = "A Go conductor that restarts afterwards can stop the sequencer for a moment, so remove them once you no "
               "longer need to hand back.",
@@ -178,9 +182,11 @@ const struct command command_table[] = {
     {"shadow hand-back", "", 0, 0, COMMAND_CONFIRMS, METHOD_HAND_BACK, ctl_switch_control,
      .summary = "hand the chain back to the Go op-conductor",
      .description = "Commits the consensus head to the Go cluster, resumes its conductors, and returns this cluster to "
-                    "shadow mode. It refuses during a halt, and unless all members of both clusters answer. You can "
-                    "repeat the command.",
-     .risks = "This cluster forgets its blocks, including the retained payloads.",
+                    "shadow mode. It refuses unless all members of both clusters answer, and the op-nodes of a quorum "
+                    "have the consensus head or its parent. It also refuses during a halt, and while a member is "
+                    "drained, paused or stopped. You can repeat the command.",
+     .risks = "This cluster forgets its blocks, including the retained payloads. With `--force`, the blocks that no "
+              "op-node has are lost, which is an unsafe reorg.",
      .examples = "conductorctl shadow hand-back", .manual = "migrate.md#from-the-go-op-conductor"},
     {"add-voter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER, METHOD_ADD_VOTER, ctl_change_member,
      .summary = "add a voter, or promote a non-voter",
@@ -200,7 +206,7 @@ const struct command command_table[] = {
      .examples = "conductorctl add-nonvoter seq-4 10.0.0.4:50050", .manual = "everyday.md#add-or-remove-a-member"},
     {"demote", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_DEMOTE_VOTER, ctl_change_member,
      .summary = "demote a voter to a non-voter",
-     .description = "Makes voter NAME a non-voter, unless the remaining reachable voters would not form a quorum.\n\n"
+     .description = "Makes voter NAME a non-voter, unless the remaining working voters would not form a quorum.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "The cluster may tolerate fewer failures. If `--force` leaves it without a quorum, it can neither commit "
@@ -208,7 +214,7 @@ const struct command command_table[] = {
      .examples = "conductorctl demote seq-3", .manual = "everyday.md#add-or-remove-a-member"},
     {"remove", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_REMOVE_SERVER, ctl_change_member,
      .summary = "remove a member from the cluster",
-     .description = "Removes member NAME, unless the remaining reachable voters would not form a quorum. Also delete "
+     .description = "Removes member NAME, unless the remaining working voters would not form a quorum. Also delete "
                     "the member from `--raft.initial-members`, or it can rejoin with empty storage.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
@@ -229,7 +235,8 @@ const struct command command_table[] = {
     {"node restart", "", 0, 0, COMMAND_CONFIRMS, METHOD_RESTART_NODE, NULL, .summary = "restart the managed op-node",
      .description = "Restarts the managed op-node. A leader transfers leadership.\n\n"
                     "With `--rolling`, it restarts the followers' op-nodes one at a time, transfers leadership, checks "
-                    "that the new leader's blocks are accepted, and then restarts the former leader's op-node. It "
+                    "that the new leader's blocks are accepted and arrive by gossip, and then restarts the former "
+                    "leader's op-node. It "
                     "aborts at the first step that fails.",
      .risks = "Without `--rolling`, the chain stalls if this node is the leader and no other voter is ready.",
      .examples = "conductorctl node restart --node seq-2\n"

@@ -1,4 +1,5 @@
-/* conductorctl wait-ready: waits until this node can take over, or leads. */
+/* conductorctl wait-ready: waits until this node can take over, leads, or publishes blocks. */
+#include "rpcd/ctl/canary.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/report/status_words.h"
 #include "shared/base/clock.h"
@@ -15,55 +16,98 @@
 #define TIMEOUT_DEFAULT_S 60
 /* Progress messages begin only after this time, so that a short wait prints none. */
 #define QUIET_MS 1000
+#define WHY_SIZE 256
 
-/* Returns whether the node is ready or, with --leading, leads and sequences. If not, ret_why receives the reason. */
-static bool is_reached(const struct ctl_request *req, const struct conductor_status *s, char *ret_why, size_t size)
+/* The term in which the node was last seen leading, or 0, and the consensus head when that term was first seen. */
+struct turn {
+    uint64_t term, first_number;
+};
+
+/* Each of the next three functions returns whether its goal is reached. If not, ret_why receives the reason. */
+static bool is_ready(const struct conductor_status *s, char ret_why[WHY_SIZE])
 {
-    const char *leader = s->leader_id, *reason = words_describe_node(s);
-    const char *node = s->node, *no_leader = conductor_status_explain_no_leader(s);
-    if (!req->is_leading && ready_find_blocking_reason(s->readiness_name, no_leader == NULL) == NULL)
-        return true;
-    if (no_leader != NULL)
-        snprintf(ret_why, size, "%s %s", node, no_leader);
-    else if (req->is_leading && strcmp(leader, node) != 0)
-        snprintf(ret_why, size, "%s leads", leader);
-    else if (req->is_leading && !s->has_lease)
-        snprintf(ret_why, size, "%s was elected but does not lead yet", node);
-    else if (req->is_leading && s->sequencer_active != NODE_YES && s->wait_name[0] != '\0')
-        snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s): it waits for %s", node, reason,
-                 s->wait_text);
-    else if (req->is_leading && s->sequencer_active != NODE_YES)
-        snprintf(ret_why, size, "%s leads, but its op-node does not sequence (%s)", node, reason);
-    else if (!req->is_leading)
-        snprintf(ret_why, size, "%s is not ready: %s%s%s", node, reason, s->health_text[0] != '\0' ? ": " : "",
-                 s->health_text);
+    snprintf(ret_why, WHY_SIZE, "%s is not ready: %s%s%s", s->node, words_describe_node(s),
+             s->health_text[0] != '\0' ? ": " : "", s->health_text);
+    return ready_find_blocking_reason(s->readiness_name, true) == NULL;
+}
+
+static bool is_leading(const struct conductor_status *s, char ret_why[WHY_SIZE])
+{
+    if (strcmp(s->leader_id, s->node) != 0)
+        snprintf(ret_why, WHY_SIZE, "%s leads", s->leader_id);
+    else if (!s->has_lease)
+        snprintf(ret_why, WHY_SIZE, "%s was elected but does not lead yet", s->node);
+    else if (s->readiness == READY_DISK_HANGS)
+        snprintf(ret_why, WHY_SIZE, "%s leads, but its disk hangs", s->node);
+    else if (s->sequencer_active != NODE_YES)
+        snprintf(ret_why, WHY_SIZE, "%s leads, but its op-node does not sequence (%s)%s%s", s->node,
+                 words_describe_node(s), s->wait_name[0] != '\0' ? ": it waits for " : "", s->wait_text);
     else
         return true;
     return false;
+}
+
+static bool is_publishing(const struct conductor_status *s, struct turn *turn, char ret_why[WHY_SIZE])
+{
+    if (s->is_leader && s->term != turn->term)
+        *turn = (struct turn){s->term, s->consensus_head.number};
+    if (!is_leading(s, ret_why))
+        return false;
+    snprintf(ret_why, WHY_SIZE, "%s leads, but no other member has received its new blocks by gossip", s->node);
+    return canary_has_published(s, turn->first_number);
+}
+
+static bool is_reached(const struct ctl_request *req, const struct conductor_status *s, struct turn *turn,
+                       char ret_why[WHY_SIZE])
+{
+    const char *no_leader = conductor_status_explain_no_leader(s);
+    if (no_leader != NULL) {
+        snprintf(ret_why, WHY_SIZE, "%s %s", s->node, no_leader);
+        return false;
+    }
+    if (req->is_publishing)
+        return is_publishing(s, turn, ret_why);
+    return req->is_leading ? is_leading(s, ret_why) : is_ready(s, ret_why);
+}
+
+static void print_success(const struct ctl_request *req, const struct conductor_status *s)
+{
+    if (req->is_json)
+        ctl_print(req, s->json);
+    else if (req->is_publishing)
+        printf("%s leads and publishes its blocks\n", s->node);
+    else
+        printf("%s %s\n", s->node, req->is_leading ? "leads and sequences" : "is ready");
 }
 
 int ctl_wait_ready(const struct ctl_request *req)
 {
     uint64_t begin_ms = clock_mono_ms();
     uint64_t timeout_s = req->timeout != NULL ? strtoull(req->timeout, NULL, 10) : TIMEOUT_DEFAULT_S;
-    char why[256] = "", last_printed[256] = "";
+    char why[WHY_SIZE] = "", last_printed[WHY_SIZE] = "";
+    struct turn turn = {0};
     for (;;) {
         struct conductor_status *status = NULL;
         int code = ctl_ask_status(NULL, req, CALL_TIMEOUT_MS, &status);
-        /* The token is missing or wrong. Waiting cannot help, so repeat the call to print the reason. */
+        /* Waiting cannot help if the token is missing or wrong, so a second refusal is printed and ends the command. */
         if (code == CTL_REFUSED)
-            return ctl_ask_status(stderr, req, CALL_TIMEOUT_MS, &status);
+            code = ctl_ask_status(stderr, req, CALL_TIMEOUT_MS, &status);
+        if (code == CTL_REFUSED)
+            return code;
         if (code != CTL_OK)
             snprintf(why, sizeof why, "%.200s does not answer",
                      req->node != NULL ? req->node : REDACTED(SECRET_IN_URL, req->rpc));
-        bool is_done = code == CTL_OK && is_reached(req, status, why, sizeof why);
-        if (is_done && req->is_json)
-            ctl_print(req, status->json);
-        else if (is_done)
-            printf("%s %s\n", status->node, req->is_leading ? "leads and sequences" : "is ready");
-        ctl_status_free(status);
+        const bool is_done = code == CTL_OK && is_reached(req, status, &turn, why);
+        const bool is_replaced = turn.term != 0 && status->has_leader && !status->leader->is_self;
         if (is_done)
-            return CTL_OK;
+            print_success(req, status);
+        else if (is_replaced)
+            fprintf(stderr,
+                    "conductorctl: %s lost leadership to %s before another member received its blocks by gossip\n",
+                    status->node, status->leader_id);
+        ctl_status_free(status);
+        if (is_done || is_replaced)
+            return is_done ? CTL_OK : CTL_UNMET;
         uint64_t waited_ms = clock_mono_ms() - begin_ms;
         if (waited_ms / 1000 >= timeout_s) {
             fprintf(stderr, "conductorctl: gave up after %" PRIu64 " s: %s\n", timeout_s, why);

@@ -107,7 +107,7 @@ def interrupted(c):
     with in_grace_period(c, asked) as (process, heir):
         process.send_signal(signal.SIGINT)
         text = process.communicate(timeout=20)[0]
-    assert process.returncode == 1 and "interrupted" in text and f"conductorctl transfer {lead.name}," in text, text
+    assert process.returncode == 1 and "interrupted" in text and f"{lead.name} was not restarted" in text, text
     assert f"restarted: {asked.name}, {third.name}\nleft to restart: {lead.name}\n" in text, text
     assert roles(c)[0] is heir and pids(lead) == before and heir.status()["drained"] == []
     c.wait_blocks(2, 20)
@@ -152,12 +152,20 @@ def halted_and_one_down(c):
     third.wait_rpc()
 
 
+def let_the_oldest_lead(c):
+    """Otherwise the next step would begin by completing the grace period that the last one has cut short."""
+    roles(c)
+    oldest = min(c.nodes, key=lambda n: cl.start_of(n.child_pid("op-node")))
+    oldest.ctl("transfer", oldest.name)
+
+
 def rolling(bin_dir):
     with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, flags=[LONG_ELECTION_TIMEOUT]) as c:
         for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails,
                      the_new_op_node_exits_between_two_polls, the_untouched_op_node_exits,
                      the_untouched_op_node_refuses_the_blocks):
             begin = time.monotonic()
+            let_the_oldest_lead(c)
             step(c)
             print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
 

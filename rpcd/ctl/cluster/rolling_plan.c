@@ -1,5 +1,6 @@
 #include "rpcd/ctl/cluster/rolling_plan.h"
 
+#include "rpcd/ctl/canary.h"
 #include "rpcd/report/status_words.h"
 
 #include <inttypes.h>
@@ -64,6 +65,7 @@ void rolling_classify(struct rolling_member *m, const struct conductor_status *o
 
     m->state = ROLLING_SKIPPED;
     m->incarnation = rolling_incarnation(own);
+    m->uptime_ms = op_node != NULL ? op_node->uptime_ms : 0;
     if (is_witness(own)) {
         m->state = ROLLING_UNMANAGED;
         snprintf(m->why, sizeof m->why, "a witness has no op-node");
@@ -216,6 +218,33 @@ bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_
     return false;
 }
 
+struct rolling_step rolling_find_unfinished_grace(const struct rolling_plan *plan,
+                                                  const struct conductor_status *status, uint64_t grace_ms)
+{
+    struct rolling_step step = {.action = ROLLING_FINISH, .member = plan->count};
+    uint64_t oldest_ms = 0;
+    for (unsigned i = 0; i < plan->count; i++) {
+        const struct rolling_member *m = &plan->members[i];
+        const struct member_status *seen = member_find(status, m->name);
+        if (m->state != ROLLING_PENDING)
+            continue;
+        if (seen->is_leader) {
+            step.member = i;
+        } else if (member_is_ready(seen) && !seen->has_published_nothing && m->uptime_ms > oldest_ms) {
+            oldest_ms = m->uptime_ms;
+            step.not_restarted = i;
+        }
+    }
+    if (step.member == plan->count || !status->is_leader || status->halt.kind != HALT_NONE)
+        return step;
+    const struct rolling_member *leader = &plan->members[step.member];
+    const bool is_new = leader->incarnation > 1 && leader->uptime_ms < oldest_ms;
+    const bool has_led_briefly = status->self->clock_ms < status->last_takeover_wall_ms + grace_ms;
+    if (is_new && (has_led_briefly || status->self->gossip == GOSSIP_MISSING))
+        step.action = ROLLING_VERIFY;
+    return step;
+}
+
 struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct conductor_status *status)
 {
     const char *leader = status->leader_id;
@@ -289,10 +318,11 @@ enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct co
     const bool is_seen = strcmp(leader, p->leader->name) == 0 && status->is_leader;
     if (is_seen && p->term == 0) {
         p->term = status->term;
-        p->head = status->consensus_head.number;
+        p->first_head = p->head = status->consensus_head.number;
     }
     if (leader[0] != '\0' && strcmp(leader, p->leader->name) != 0 && status->is_leader)
-        return explain(ROLLING_BAD, ret_why, "it has lost leadership to %s", leader);
+        return explain(ROLLING_BAD, ret_why, "it has lost leadership to %s%s", leader,
+                       p->awaits_gossip ? " before another member received its blocks by gossip" : "");
     if (is_seen && status->term != p->term)
         return explain(ROLLING_BAD, ret_why, "it had lost leadership meanwhile");
     if (is_seen && rolling_has_exited(p->leader, status))
@@ -310,7 +340,11 @@ enum rolling_result rolling_check_grace(struct rolling_grace *p, const struct co
     const enum rolling_result follower = is_seen ? check_not_restarted(p, status, now_ms, ret_why) : ROLLING_GOOD;
     if (follower == ROLLING_BAD)
         return ROLLING_BAD;
-    if (follower == ROLLING_GOOD && makes_progress && now_ms >= p->grace_ms)
+    if (is_seen && canary_has_published(status, p->first_head))
+        p->awaits_gossip = false;
+    if (p->awaits_gossip && (status->leader->gossip == GOSSIP_MISSING || now_ms >= p->grace_ms + p->stall_ms))
+        return explain(ROLLING_BAD, ret_why, "no other member has received its blocks by gossip");
+    if (follower == ROLLING_GOOD && makes_progress && !p->awaits_gossip && now_ms >= p->grace_ms)
         return ROLLING_GOOD;
     if (now_ms - p->progress_ms >= p->stall_ms)
         return explain(ROLLING_BAD, ret_why, "it has %s for %" PRIu64 " s",

@@ -8,7 +8,8 @@
  * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
  * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
  *    restarted must import them. No op-node may have exited unasked since the rolling restart last found it healthy.
- *    Otherwise leadership is transferred back, and the rolling restart ends.
+ *    If gossip worked before, another member must also receive the blocks by gossip. Otherwise leadership is
+ * transferred back, and the rolling restart ends.
  * 4. The former leader restarts.
  *
  * Each step is chosen from a fresh status, because a failover can move leadership at any time. If it has already moved
@@ -44,6 +45,7 @@ struct rolling_member {
     /* The incarnation of the member's op-node when the rolling restart began, or when it was ready after its restart.
      */
     uint64_t incarnation;
+    uint64_t uptime_ms;           /* The age of its op-node when the rolling restart began. */
     char why[PREFLIGHT_WHY_SIZE]; /* The explanation for ROLLING_SKIPPED and ROLLING_UNMANAGED. */
 };
 
@@ -78,6 +80,11 @@ void rolling_classify(struct rolling_member *m, const struct conductor_status *o
  * restarts. If not, ret_why receives the cause and the operator's next step. */
 bool rolling_can_finish(const struct rolling_plan *plan, const struct conductor_status *status,
                         char ret_why[PREFLIGHT_WHY_SIZE]);
+/* Returns a step of ROLLING_VERIFY if an earlier rolling restart may have been interrupted in its grace period, and
+ * otherwise one of ROLLING_FINISH. The last op-node with the old version then runs on a follower, where it would be
+ * restarted before any new one has proved itself. */
+struct rolling_step rolling_find_unfinished_grace(const struct rolling_plan *plan,
+                                                  const struct conductor_status *status, uint64_t grace_ms);
 /* Chooses the next step of the rolling restart. `status` is the leader's, or that of the node at --rpc if no leader is
  * reachable. */
 struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct conductor_status *status);
@@ -101,8 +108,9 @@ struct rolling_grace {
     const struct rolling_member *leader;
     const char *not_restarted;
     uint64_t grace_ms, stall_ms;
+    bool awaits_gossip; /* The leader has yet to prove that it publishes its blocks (canary.h). */
     /* The following fields must start at zero. */
-    uint64_t term, head;
+    uint64_t term, first_head, head;
     uint64_t last_block;  /* The last block of the grace period, which the `not_restarted` member must import. */
     uint64_t progress_ms; /* When the consensus head last advanced, or the leader was last healthy during a halt. */
 };

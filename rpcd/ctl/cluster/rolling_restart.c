@@ -17,6 +17,8 @@
 /* The rolling restart gives up on a new leader that commits no block for this long. This exceeds any block time, and a
  * failover normally replaces such a leader much sooner. */
 #define STALL_MS 30000
+/* After this many blocks of a new leader, the followers have reported whether they get them by gossip. */
+#define GOSSIP_BLOCKS 6
 #define TRANSFER_BACK_MS 10000
 /* The most leadership transfers that a rolling restart attempts, so that it ends even if leadership keeps returning to
  * the old leader. */
@@ -28,6 +30,7 @@ struct rolling {
     struct rolling_plan plan;
     uint64_t grace_ms, timeout_ms;
     unsigned transfers;
+    bool tests_gossip; /* Gossip worked before the restarts, so a new leader must show that it still does. */
 };
 
 static volatile sig_atomic_t is_interrupted;
@@ -233,7 +236,8 @@ static bool run_grace_period(struct rolling *r, const struct rolling_step *step,
     struct rolling_grace grace = {.leader = &r->plan.members[step->member],
                                   .not_restarted = r->plan.members[step->not_restarted].name,
                                   .grace_ms = r->grace_ms,
-                                  .stall_ms = STALL_MS};
+                                  .stall_ms = STALL_MS,
+                                  .awaits_gossip = r->tests_gossip && before->halt.kind == HALT_NONE};
     char why[PREFLIGHT_WHY_SIZE] = "";
     const uint64_t begin_ms = clock_mono_ms();
     /* The first poll records the term. It precedes the announcement, so that no later election goes unnoticed. */
@@ -241,7 +245,7 @@ static bool run_grace_period(struct rolling *r, const struct rolling_step *step,
     cluster_print_line(r->req, "%s: leads, and must %s for %" PRIu64 " s", name,
                        before->halt.kind != HALT_NONE ? "stay ready (the chain is halted)" : "commit blocks",
                        r->grace_ms / 1000);
-    if (grace.leader->state != ROLLING_DONE)
+    if (grace.leader->state != ROLLING_DONE && step->action == ROLLING_TRANSFER)
         cluster_print_line(r->req, "%s: its op-node was not restarted, so this does not test a new version", name);
     while (result == ROLLING_NOT_YET && is_interrupted == 0) {
         ctl_sleep_ms(CLUSTER_POLL_MS);
@@ -251,11 +255,9 @@ static bool run_grace_period(struct rolling *r, const struct rolling_step *step,
     if (result != ROLLING_NOT_YET && find_exit(r, grace.leader, why))
         result = ROLLING_BAD;
     if (result == ROLLING_NOT_YET)
-        fprintf(stderr,
-                "conductorctl: %s has not finished its grace period. Before you run this command again, run "
-                "conductorctl transfer %s, so that the op-node of %s is restarted last\n",
-                name, grace.not_restarted, grace.not_restarted);
-    if (result == ROLLING_GOOD)
+        fprintf(stderr, "conductorctl: %s has not finished its grace period. The op-node of %s was not restarted\n",
+                name, grace.not_restarted);
+    if (result == ROLLING_GOOD && grace.leader->state != ROLLING_PENDING)
         r->plan.verified = name;
     if (result == ROLLING_BAD) {
         fprintf(stderr, "conductorctl: %s failed in the grace period: %s\n", name, why);
@@ -284,6 +286,32 @@ static bool run_step(struct rolling *r, const struct rolling_step *step, const s
     cluster_print_line(r->req, "%s: checking which node leads now", status->leader_id);
     ctl_status_free(cluster_wait(r->req, leads, m->name, CLUSTER_SETTLE_MS));
     return true;
+}
+
+/* A predicate for cluster_wait. The followers need a few blocks to assess a new leader. */
+static bool knows_gossip(const struct conductor_status *status, const char *unused)
+{
+    (void)unused;
+    return is_interrupted != 0 || status->halt.kind != HALT_NONE || status->leader->gossip != GOSSIP_UNKNOWN;
+}
+
+/* Establishes that the present leader works, because its op-node is the one that is kept until the end. */
+static bool check_present_leader(struct rolling *r)
+{
+    const uint64_t wait_ms = CLUSTER_SETTLE_MS + GOSSIP_BLOCKS * r->survey.status->block_time_ms;
+    struct conductor_status *status = cluster_wait(r->req, knows_gossip, NULL, wait_ms);
+    const struct rolling_step step = rolling_find_unfinished_grace(&r->plan, status, r->grace_ms);
+    const bool is_unproven = step.action == ROLLING_VERIFY;
+    const enum gossip_state gossip = status->halt.kind == HALT_NONE ? status->leader->gossip : GOSSIP_UNKNOWN;
+    r->tests_gossip = gossip == GOSSIP_RECEIVED || (is_unproven && gossip == GOSSIP_MISSING);
+    if (!r->tests_gossip && is_interrupted == 0)
+        cluster_print_line(r->req, "no member is known to receive blocks by gossip now, so publishing is not tested");
+    if (is_unproven)
+        cluster_print_line(r->req, "%s: its op-node is newer than that of %s, and has not passed a grace period",
+                           status->leader_id, r->plan.members[step.not_restarted].name);
+    const bool works = !is_unproven || run_grace_period(r, &step, status);
+    ctl_status_free(status);
+    return works;
 }
 
 static void run_steps(struct rolling *r)
@@ -415,7 +443,8 @@ int ctl_rolling_restart(const struct ctl_request *req)
     code = check_start(&r);
     if (code == CTL_OK) {
         catch_signals();
-        run_steps(&r);
+        if (check_present_leader(&r))
+            run_steps(&r);
         if (is_interrupted != 0)
             fprintf(stderr, "conductorctl: interrupted. Leadership stays where it is\n");
         print_summary(&r);

@@ -1,0 +1,81 @@
+"""Decides which host must prove a change before the next one gets it. These functions do no I/O.
+
+The canary leads until another member has received its blocks by gossip. Until then, the host that led before keeps its
+old settings, so that it can take over again.
+"""
+from __future__ import annotations
+
+from deploying import rules
+from deploying.hosts import Host
+
+
+def find_leader(hosts: list[Host]) -> str:
+    observer = rules.find_observer(hosts)
+    return observer.leader if observer else ""
+
+
+def expects_blocks(hosts: list[Host]) -> bool:
+    return rules.is_sequencing(hosts) and not any(host.status.get("halt") or host.is_shadowing for host in hosts)
+
+
+def is_publishing(hosts: list[Host]) -> bool:
+    """Whether the leader's blocks reach a follower. If so, one of the two can confirm the blocks of any canary."""
+    leader = rules.find_members(hosts).get(find_leader(hosts))
+    return leader is not None and leader.gossip == "received" and expects_blocks(hosts)
+
+
+def may_start_publishing(hosts: list[Host]) -> bool:
+    """Whether it is worth waiting for is_publishing. The followers need a few blocks to assess a new leader."""
+    reporting = [member for member in rules.find_members(hosts).values() if member.is_alive and member.gossip]
+    return len(reporting) > 1 and expects_blocks(hosts) and not is_publishing(hosts)
+
+
+def can_get_leadership(name: str, hosts: list[Host]) -> bool:
+    """Whether the member leads or is ready to, and no transfer is in progress. An unlisted member counts as ready."""
+    is_ready = all(host.reason == "ready" for host in hosts if host.name == name and not host.ssh_error)
+    is_moving = not find_leader(hosts) or any(host.status.get("transferring") for host in hosts)
+    return not is_moving and (is_ready or find_leader(hosts) == name)
+
+
+def may_sequence(host: Host, hosts: list[Host]) -> bool:
+    member = rules.find_members(hosts).get(host.name)
+    is_barred = host.role == "witness" or host.reason in ("witness", "paused", "drained", "stopped")
+    return member is not None and member.is_voter and not is_barred and not host.ssh_error
+
+
+def obstacle_to_test(host: Host, hosts: list[Host], was_publishing: bool, restarts_leader: bool) -> str:
+    """Returns why the test would prove nothing, or would override an operator. deploy then continues without it."""
+    if any(other.is_shadowing for other in hosts):
+        return "the Go op-conductor is in charge"
+    if any(other.status.get("halt") for other in hosts):
+        return "the chain is halted"
+    if not may_sequence(host, hosts):
+        return "it may not lead"
+    if not was_publishing:
+        return "no member was known to receive blocks by gossip before"
+    if not host.is_well:
+        return f"it is not ready: {host.reason}"
+    if not restarts_leader and any(other.reason == "paused" and other.leader == other.name for other in hosts):
+        return "the leader is paused"
+    return ""
+
+
+def choose_fallback(failed: Host, former: str, unchanged: list[str], hosts: list[Host]) -> str:
+    """Returns the member that should lead after the canary has failed: if possible, the one that led before."""
+    return min(rules.find_successors(failed, hosts), default=former,
+               key=lambda name: (name != former, name not in unchanged))
+
+
+def find_earlier_canary(left: list[Host], hosts: list[Host]) -> Host | None:
+    """Returns a host that an earlier run may have changed without proving it, if the leader is yet to be changed.
+
+    Suppose that the canary has failed, and the operator runs deploy again without a correction. That host is up to date
+    now. If it were not tested again, each run would give the fault to one more host.
+    """
+    unchanged = [host.name for host in left if host.needs_restart]
+    if find_leader(hosts) not in unchanged:
+        return None
+    members = rules.find_members(hosts)
+    changed = [host for host in hosts if host.name not in unchanged and may_sequence(host, hosts)]
+    changed.sort(key=lambda host: (members[host.name].published_nothing, host.reason != "ready"))
+    return changed[0] if changed else None
