@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        campaign: [seeds, mutations, fuzzing]
+        campaign: [seeds, mutations, fuzzing, commands]
     steps:
       - name: Install what the checkout needs
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
@@ -47,6 +47,12 @@ jobs:
       - name: Check that a test detects each mutation
         if: matrix.campaign == 'mutations'
         run: tests/mutants/run
+
+      - name: Run each command in each degraded state
+        if: matrix.campaign == 'commands'
+        run: |
+          cmake --preset release && cmake --build --preset release
+          tests/scenarios/run --degraded --jobs 8
 
       - name: Restore the corpus of earlier nights
         if: matrix.campaign == 'fuzzing'

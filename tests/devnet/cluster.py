@@ -279,7 +279,7 @@ class Node:
         if code == 0 and "adopt-head" in args and "--dry-run" not in args and ("--force" in args or "majority" in args):
             self.cluster.note_forced()
         out = subprocess.run([self.cluster.bin_dir / "conductorctl", "--rpc", rpc or f"http://{self.host}:{self.rpc_port}", *args],
-                             env={**os.environ, **secret}, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
+                             env={**os.environ, **secret}, stdin=subprocess.DEVNULL, capture_output=True, errors="replace", timeout=60, check=False)
         text = out.stdout if "--json" in args else out.stdout + out.stderr
         assert code in (None, out.returncode), f"conductorctl {' '.join(map(str, args))} on {self.name}: exit code {out.returncode}, not {code}:\n" \
                                        f"{out.stdout}{out.stderr}"
