@@ -78,6 +78,6 @@ def sign(key, digest):
     return y & 1 ^ (s > ORDER // 2), r, min(s, ORDER - s)
 
 
-def transaction(key, chain_id, nonce, data, digest=keccak):
-    fields = [chain_id, nonce, 10**9, 10**11, 21000 + 40 * len(data), b"\x11" * 20, 1, data, []]
+def transaction(key, chain_id, nonce, data, digest=keccak, to=b"\x11" * 20, base_gas=21000):
+    fields = [chain_id, nonce, 10**9, 10**11, base_gas + 40 * len(data), to, 1, data, []]
     return "0x02" + rlp([*fields, *sign(key, digest(b"\2" + rlp(fields)))]).hex()
