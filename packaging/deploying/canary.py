@@ -39,7 +39,7 @@ def can_get_leadership(name: str, hosts: list[Host]) -> bool:
 
 def may_sequence(host: Host, hosts: list[Host]) -> bool:
     member = rules.find_members(hosts).get(host.name)
-    is_barred = host.role == "witness" or host.reason in ("witness", "paused", "drained", "stopped")
+    is_barred = host.role == "witness" or host.reason in ("witness", "paused", "drained") or host.was_stopped
     return member is not None and member.is_voter and not is_barred and not host.ssh_error
 
 
@@ -67,15 +67,32 @@ def choose_fallback(failed: Host, former: str, unchanged: list[str], hosts: list
 
 
 def find_earlier_canary(left: list[Host], hosts: list[Host]) -> Host | None:
-    """Returns a host that an earlier run may have changed without proving it, if the leader is yet to be changed.
+    """Returns a host that an earlier run may have changed without proving it.
 
     Suppose that the canary has failed, and the operator runs deploy again without a correction. That host is up to date
     now. If it were not tested again, each run would give the fault to one more host.
     """
     unchanged = [host.name for host in left if host.needs_restart]
-    if find_leader(hosts) not in unchanged:
+    failed = {name for name, member in rules.find_members(hosts).items() if member.published_nothing}
+    if failed.intersection(unchanged):  # That host gets its correction first, and is the canary then.
         return None
-    members = rules.find_members(hosts)
-    changed = [host for host in hosts if host.name not in unchanged and may_sequence(host, hosts)]
-    changed.sort(key=lambda host: (members[host.name].published_nothing, host.reason != "ready"))
-    return changed[0] if changed else None
+    # An interrupted test leaves no trace, so any host that is up to date must pass before the leader is given up.
+    suspects = [host for host in hosts if host.name not in unchanged and may_sequence(host, hosts) and
+                (host.name in failed or find_leader(hosts) in unchanged)]
+    suspects.sort(key=lambda host: (host.name not in failed, host.reason != "ready"))
+    return suspects[0] if suspects else None
+
+
+def find_untried_host(hosts: list[Host]) -> Host | None:
+    """If the leader is up to date and publishes nothing, returns an unchanged host that may do better.
+
+    That is the state after a run was interrupted while its canary led. It must not pass for an outage that the change
+    will repair.
+    """
+    leader, members = rules.find_observer(hosts), rules.find_members(hosts)
+    if not leader or leader.name != leader.leader or leader.needs_restart or leader.reason == "paused":
+        return None
+    if not may_start_publishing(hosts):
+        return None
+    return next((host for host in hosts if host.needs_restart and host.name in rules.find_successors(leader, hosts) and
+                 not members[host.name].published_nothing), None)

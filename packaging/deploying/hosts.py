@@ -31,6 +31,7 @@ class Host:
     ssh_error: str = ""  # If set, the host has no facts, and is skipped for the rest of the run.
     changes: set[str] = dataclasses.field(default_factory=set)  # the variables that the installer would set
     needs_restart: bool = True
+    was_stopped: bool = False  # is_stopped before this run, whose restart ends that
     warnings: set[str] = dataclasses.field(default_factory=set)
 
     def setting(self, flag: str) -> str | None:
@@ -99,6 +100,12 @@ class Host:
     @property
     def head(self) -> int:
         return int((self.status.get("unsafe_head") or {}).get("number", 0))
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether an operator has run `stop` or `node stop` there."""
+        return bool(self.status.get("stopped")) or any(child["name"] == "op-node" and child["state"] == "down"
+                                                       for child in self.status.get("children", []))
 
     @property
     def is_well(self) -> bool:

@@ -19,6 +19,7 @@ OF_ARCHIVE = ("install", "bin", "libexec", "files")  # not all of its directory:
 INSTALL_TIMEOUT_S = 900  # and the waits
 SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
 NEEDS_RESTART = 75  # the exit code of install --no-restart
+GOSSIP_BLOCKS = 10  # Enough to replace a leader that publishes nothing, and to assess its successor.
 USAGE_ERROR = 2  # the exit code of conductorctl
 NO_SUCH_VERSION = str(2 ** 52)
 CONDUCTORCTL = '/usr/bin/conductorctl "$@"'
@@ -106,6 +107,9 @@ class Job:
         host.changes = set(re.findall(r"^would set: (\w+)", said, re.M))
         host.needs_restart = bool(re.search(r"would (write|install)", said) or host.changes - reloadable_variables(host)
                                   or self.release.has_old_installer(host))
+        host.was_stopped |= host.is_stopped
+        if host.is_stopped and host.needs_restart:
+            say(f"warning: {host.name}: an operator has stopped it or its op-node, and its restart ends that stop")
         return said
 
     def change(self, host: Host, what: str, reload_only: bool = False) -> None:
@@ -113,9 +117,9 @@ class Job:
         for line in self.install(host, reload_only=reload_only).splitlines():
             print(f"    {line}", flush=True)
 
-    def wait_for(self, find_obstacle: Callable[[], str], is_brief: bool = False) -> str:
+    def wait_for(self, find_obstacle: Callable[[], str], is_brief: bool = False, limit_s: float = 0) -> str:
         """Returns what is still in the way at the deadline, or ""."""
-        deadline = time.monotonic() + (min(self.wait_s, SETTLE_S) if is_brief else self.wait_s)
+        deadline = time.monotonic() + (limit_s or (min(self.wait_s, SETTLE_S) if is_brief else self.wait_s))
         while True:
             is_last = time.monotonic() > deadline
             self.survey()
@@ -199,6 +203,20 @@ def move_leadership(job: Job, via: Host, name: str) -> str:
 
 def last_line(said: str) -> str:
     return said.strip().rpartition("\n")[2].replace("conductorctl: ", "")
+
+
+def observe_gossip(job: Job) -> None:
+    """Finds out whether the cluster publishes blocks before the change, which sets job.was_publishing."""
+    def wait() -> None:
+        block_s = max(host.status.get("block_time_ms", 0) for host in job.hosts) / 1000
+        job.wait_for(lambda: "no block is published" if canary.may_start_publishing(job.hosts) else "",
+                     limit_s=SETTLE_S + GOSSIP_BLOCKS * block_s)
+
+    wait()
+    if host := canary.find_untried_host(job.hosts):
+        say(f"{host.name}: gets leadership, because the leader has the new settings and publishes nothing")
+        move_leadership(job, host, host.name)
+        wait()
 
 
 def await_gossip(job: Job, host: Host) -> str:
@@ -324,8 +342,8 @@ def carry_out(job: Job) -> None:
     # Only a host that has no storage, or that says so itself, is certain to be outside the quorum.
     new = [host for host in job.reached if host.needs_list and not host.leader and (host.is_new or host.status)]
     old = [host for host in job.reached if host not in new]
-    if job.needs_canary and any(host.needs_restart for host in job.reached):
-        job.wait_for(lambda: "no block is published" if canary.may_start_publishing(job.hosts) else "", is_brief=True)
+    if job.needs_canary and (new or canary.find_earlier_canary(old, job.hosts) or any(h.needs_restart for h in old)):
+        observe_gossip(job)
     for host in new:
         job.change(host, "setting up")
     if job.had_leader:  # first, so that the restarts can count on the new members
@@ -333,7 +351,11 @@ def carry_out(job: Job) -> None:
         for host in new:  # The old hosts need a canary of their own, because they may get other changes.
             if job.needs_canary and test_canary(job, host, old):
                 break
-    if job.needs_canary and (earlier := canary.find_earlier_canary(old, job.hosts)) and earlier not in new:
+    earlier = canary.find_earlier_canary(old, job.hosts) if job.needs_canary else None
+    if earlier and earlier not in new:
+        for host in [host for host in old if not host.needs_restart and host.changes]:
+            reload(job, host)  # The test cannot depend on these settings, so its failure must not keep them out.
+            host.changes = set()
         test_canary(job, earlier, old)
     problem = update_members(job, old)
     if not problem:  # The updates may have brought back the leader, or a new host that did not start before.

@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from local_deploy import deploy
-from scene import cl, scenario
+from scene import WitnessNode, cl, scenario
 
 CALM = {"block_time_ms": 500, "flags": ["--raft.heartbeat-timeout=1s"], "sim": ["--sim=no_sync=1"]}
 WRONG_KEY, NEW_KEY = ["--sim=gossip_drop_out=100"], ["--sim=gossip_drop_out=0"]
@@ -33,13 +33,25 @@ def deploy_stops_a_wrong_key_at_the_first_host(s):
 
 @scenario(**CALM)
 def deploy_tests_a_single_changed_host(s):
-    """Leadership returns afterwards. A drained host is changed without a test."""
+    """Leadership returns afterwards, and a rerun tests a failed host again. A drained host is changed without a test."""
     lead = s.c.wait_sequencer()
     node = s.others(lead)[0]
     assert f"{node.name}: has passed" in expect_deploy(s, NEW_KEY, 0, [node])[0] and s.c.wait_sequencer() is lead
+    for restarted in ([node], []):
+        assert expect_deploy(s, WRONG_KEY, 1, [node])[1] == restarted and s.c.wait_sequencer() is lead
     lead.ctl("drain", node.name)
     with s.no_handover():
-        assert "because it may not lead" in expect_deploy(s, WRONG_KEY, 0, [node])[0]
+        assert "because it may not lead" in expect_deploy(s, NEW_KEY, 0, [node])[0]
+
+
+@scenario(**{**CALM, "block_time_ms": 2000}, node_sim={1: WRONG_KEY}, kinds={2: WitnessNode})
+def deploy_is_interrupted_while_its_canary_leads(s):
+    """Nobody publishes when the second run begins, but that is no reason to change the only other sequencer."""
+    good, changed, _ = s.c.nodes
+    for _ in range(2):
+        changed.ctl("transfer", changed.name)
+        s.c.wait_sequencer(not_this=good)
+        assert expect_deploy(s, WRONG_KEY, 1, [good, changed])[1] == [] and s.c.wait_sequencer() is good
 
 
 @scenario(**CALM)

@@ -96,7 +96,8 @@ def check_command(stage, state, command):
         assert gap_ms <= usual_gap_ms + ALLOWED_DELAY_MS, f"the longest gap grew from {usual_gap_ms} to {gap_ms} ms"
         if len(list(filter(runs_op_node, peers))) > 1:
             cl.wait_for(lambda: find_receivers(s, wall_ms() - 1000), 15, "gossip to work again")
-    if state.order and (is_refused or state.order not in command.ends):
+    may_end_order = state.order in command.ends or f"ends that {state.order}" in said
+    if state.order and (is_refused or not may_end_order):
         check_order(stage, state.order, since_ms)
 
 

@@ -14,7 +14,7 @@ links, slow_disk = map(importlib.import_module, ("links", "slow_disk"))
 class State:
     """All members are healthy."""
 
-    order = None  # The operator's order that is in force: "halt", "drain" or "pause".
+    order = None  # The operator's order that is in force: "halt", "drain", "pause" or "stop".
     can_occur_under_go = True
     has_blocks = True  # Whether the chain continues in this state.
     is_cut_off = False  # Whether the faulty member runs, but misses what the cluster does.
@@ -196,6 +196,16 @@ class Drained(State):
         self.stage.order("drain", self.node.name)
 
 
+class Stopped(State):
+    """An operator has stopped a follower's conductor with conductorctl stop."""
+
+    order = "stop"
+    can_occur_under_go = False  # A stopped Go conductor is simply down.
+
+    def cause(self):
+        self.stage.order("stop", "--yes", "--node", self.node.name)
+
+
 STATES = {"healthy": State, "down": Down, "frozen": Frozen, "unheard": Unheard, "moved": Moved, "hung_disk": HungDisk,
           "followers_lack_blocks": FollowersLackBlocks, "clients_lack_blocks": ClientsLackBlocks,
-          "broken_signer": BrokenSigner, "paused": Paused, "halted": Halted, "drained": Drained}
+          "broken_signer": BrokenSigner, "paused": Paused, "halted": Halted, "drained": Drained, "stopped": Stopped}
