@@ -37,12 +37,13 @@ static bool have_all_stopped_forwarding(const struct switch_input *in)
     return true;
 }
 
-/* A member with release 0.4.0 does not confirm a hand-back, but its next status report shows that it has the entry. */
+/* A member confirms a hand-back as soon as it has applied the entry. One with a slow disk does that too late, and one
+ * with release 0.4.0 never. They only have to be running, so any new status report counts too. */
 static bool have_all_confirmed_hand_back(const struct switch_input *in)
 {
     FOR_EACH_MEMBER (m, in) {
-        const bool knows = m->report.done_step == in->orders->control.serial || m->has_applied_switch;
-        if (!m->is_self && !m->is_witness && !(knows && go_is_reachable(m->report.go_state)))
+        const bool runs = m->report.done_step == in->orders->control.serial || m->has_reported_since;
+        if (!m->is_self && !m->is_witness && !(runs && go_is_reachable(m->report.go_state)))
             return false;
     }
     return true;

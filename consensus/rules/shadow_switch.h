@@ -16,7 +16,7 @@
  *
  * In a hand-back, the leader rejects blocks from the moment that the entry is in its log, so the consensus head is
  * final. The entry of phase GO discards our blocks, which Go's would leave behind. The next takeover therefore begins
- * like the first. Before the leader calls Go, it waits for two things. Each member confirms the entry, because only
+ * like the first. Before the leader calls Go, it waits for two things. Each member shows that it runs, because only
  * that member can resume its Go conductor, and a paused one that Go elects stalls the chain. And a quorum's op-nodes
  * report the consensus head or its parent, because otherwise our retained payloads may be the only copy of acknowledged
  * blocks.
@@ -35,7 +35,7 @@
 struct switch_member {
     uint64_t id;
     bool is_self, is_witness, is_drained;
-    bool has_applied_switch;     /* The member has applied the entry with which this node began the current switch. */
+    bool has_reported_since;     /* The member has sent a status report since this node began the current switch. */
     struct shadow_report report; /* All zero without a recent status report. */
 };
 

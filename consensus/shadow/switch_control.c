@@ -28,7 +28,7 @@ static void gather_members(const struct core *core, const struct shadow *shadow,
             m->report = shadow->report;
         if (!peers_get_status_report(core->peers, m->id, now_ms, &report, &age_ms) || age_ms > LIMIT_REPORT_AGE_MS)
             continue;
-        m->has_applied_switch = report.applied_index >= shadow->began_index;
+        m->has_reported_since = age_ms < in->switch_ms;
         m->is_witness = report.reason == READY_WITNESS;
         if (m->is_self)
             in->block_deadline_ms = report.late_ms;
@@ -81,7 +81,6 @@ enum order_effect shadow_begin_switch(const struct core *core, struct shadow *sh
     if (effect == ORDER_APPLIED) {
         shadow->began_serial = orders->control.serial;
         shadow->is_forced = request->is_forced != 0;
-        shadow->began_index = core_view(core).last_index + 1;
         shadow->began_term = core_view(core).term;
         shadow->began_ms = clock_mono_ms();
     }

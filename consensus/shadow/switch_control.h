@@ -12,8 +12,8 @@ struct msg_order;
 struct shadow {
     struct shadow_report report; /* rpcd's last report. */
     struct shadow_state state;   /* The result of the last shadow_review(). */
-    /* The serial number of the last switch that this node has begun, with its log index, term and time. */
-    uint64_t began_serial, began_index, began_term, began_ms;
+    /* The serial number of the last switch that this node has begun, and the term and time in which it did. */
+    uint64_t began_serial, began_term, began_ms;
     bool is_forced; /* That switch is a hand-back which may lose blocks. */
 };
 

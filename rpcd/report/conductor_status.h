@@ -179,6 +179,7 @@ struct conductor_status {
     struct {
         bool is_used; /* Go is in charge, or a member has --shadow.go-rpc. */
         bool is_configured, has_tokenless_calls;
+        bool checks_blocks; /* False for release 0.4.0, which hands back whatever the op-nodes have. */
         enum shadow_mode mode;
         const char *go_leader, *obstacle, *missing_blocks, *cancelled, *go_error;
         uint64_t go_voters;

@@ -89,6 +89,13 @@ static enum reason_code membership_reason(const char *name, const char *sentence
     return name[0] != '\0' ? reason_from_name(name) : reason_from_text(REASON_OF_MEMBERSHIP, sentence);
 }
 
+/* Releases before 0.5.0 call a node ready although its disk hangs. */
+static const char *readiness_name(struct conductor_status *s, const cJSON *parent)
+{
+    const char *name = text(s, parent, "ready_reason");
+    return number(s, parent, "disk_ms") >= LIMIT_DISK_HANG_MS ? ready_reason_texts(READY_DISK_HANGS)->name : name;
+}
+
 /* ---- members ---- */
 
 static void decode_rank_inputs(struct conductor_status *s, const cJSON *json, struct member_status *m)
@@ -122,7 +129,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->has_report = json != NULL;
     m->is_current = m->is_reachable && m->has_report && age_ms <= LIMIT_UNREACHABLE_MS;
     m->clock_ms = m->is_current && wall_ms != 0 && wall_ms < INT64_MAX / 2 ? wall_ms + age_ms : 0;
-    m->readiness_name = text(s, json, "ready_reason");
+    m->readiness_name = readiness_name(s, json);
     m->readiness = status_value_of(NAMES_OF_READINESS, m->readiness_name, READY_UNKNOWN);
     m->is_sequencing = flag(s, json, "sequencing");
     m->op_node_id = text(s, json, "node_id");
@@ -221,7 +228,7 @@ static void decode_conductor(struct conductor_status *s, const cJSON *json)
     s->expires_with_ca = flag(s, json, "certificate_expires_with_ca");
     s->last_takeover_wall_ms = number(s, json, "last_handover_wall_ms");
     s->rpc_certificate_expires_s = number(s, json, "rpc_certificate_expires_s");
-    s->readiness_name = text(s, json, "ready_reason");
+    s->readiness_name = readiness_name(s, json);
     s->readiness = status_value_of(NAMES_OF_READINESS, s->readiness_name, READY_UNKNOWN);
     s->wait_name = text(s, json, "waits_for");
     s->wait_text = text(s, json, "waits_for_text");
@@ -376,6 +383,7 @@ static void decode_shadow(struct conductor_status *s, const cJSON *json)
     s->shadow.go_leader = member_name(s, shadow, "go_leader");
     s->shadow.obstacle = text(s, shadow, "obstacle");
     s->shadow.missing_blocks = text(s, shadow, "missing_blocks");
+    s->shadow.checks_blocks = field_get(shadow, "missing_blocks") != NULL;
     s->shadow.go_voters = number(s, shadow, "go_voters");
     s->shadow.cancelled = text(s, shadow, "cancelled");
     s->shadow.go_error = text(s, shadow, "go_error");

@@ -56,7 +56,7 @@ static bool find_missing_conductor(const struct page_consensus *p, const char *w
         if (s->report.shadow.go_state == GO_NOT_CONFIGURED)
             return OBSTACLE("%.64s runs without --shadow.go-rpc", s->id);
         if (s->report.shadow.go_state == GO_UNREACHABLE)
-            return OBSTACLE("the Go conductor on %.64s does not answer", s->id);
+            return OBSTACLE("the Go conductor on %.64s does not answer%s", s->id, way_out);
     }
     FOR_EACH_SERVER (s, p)
         if (!is_witness(s) && s->report.shadow.go_members != sequencers)
@@ -108,7 +108,9 @@ static bool find_hand_back_obstacle(const struct page_consensus *p, const struct
 {
     FOR_EACH_SERVER (s, p)
         if (s->report.reason == READY_NODE_DOWN)
-            return OBSTACLE("the op-node of %.64s does not answer, so its Go conductor cannot be resumed", s->id);
+            return OBSTACLE(
+                "the op-node of %.64s does not answer, so its Go conductor cannot be resumed. " SHADOW_MANUAL_TEXT,
+                s->id);
     if (go_leader->report.reason != READY_OK && strcmp(go_leader->id, p->leader_id) != 0)
         return OBSTACLE(
             "Go leads on %.64s, which is not ready (%s): repair it, or transfer Go's leadership on Go's own "

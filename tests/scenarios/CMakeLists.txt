@@ -93,9 +93,11 @@ oc_add_scenarios(supervision unmanaged_op_node_is_reset_for_a_lost_block failed_
 # The operator's safeguards, and a sample of the table in degraded/ with every state. The nightly workflow runs the rest.
 oc_add_scenarios(deploy_canary deploy_stops_a_wrong_key_at_the_first_host deploy_tests_a_single_changed_host
                  deploy_repairs_a_cluster_that_publishes_nothing)
+oc_add_scenarios(deploy_rerun deploy_is_interrupted_while_its_canary_leads)
 oc_add_scenarios(rolling_canary a_rolling_restart_needs_gossip an_interrupted_rolling_restart_is_repeated
                  a_broken_signer_is_reported_until_its_repair)
 oc_add_scenarios(hand_back a_forced_hand_back_waives_only_the_blocks a_hand_back_waits_for_all_members
+                 a_slow_disk_delays_no_hand_back
                  switches_on_a_fast_chain)
 oc_add_scenarios(advice an_operators_rewind_is_kept an_operators_rewind_is_taken_back an_expiring_ca_is_named
                  doctor_names_the_storage_after_a_new_genesis)
@@ -103,13 +105,13 @@ oc_add_scenarios(safeguards unprintable_names_work_in_commands a_voter_with_a_hu
                  every_command_has_a_row)
 oc_add_scenarios(log_damage noticed_log_damage_prevents_no_start a_new_cluster_is_forced_from_a_damaged_log
                  log_damage_without_a_snapshot_is_refused)
-oc_add_scenarios(degraded_switches clients_lack_blocks.hand_back drained.hand_back paused.take_over)
+oc_add_scenarios(degraded_switches clients_lack_blocks.hand_back drained.hand_back paused.take_over stopped.hand_back)
 oc_add_scenarios(degraded_disk hung_disk.nothing hung_disk.remove_follower hung_disk.drain_and_stop_follower)
 oc_add_scenarios(degraded_links moved.nothing unheard.nothing frozen.demote_follower down.deploy)
 oc_add_scenarios(degraded_clients followers_lack_blocks.transfer broken_signer.node_restart_leader halted.unpause
                  paused.deploy)
 foreach(group deploy_canary rolling_canary hand_back advice safeguards degraded_switches degraded_disk degraded_links
-              degraded_clients log_damage)
+              degraded_clients log_damage deploy_rerun)
   set_tests_properties(scenarios.${group} PROPERTIES LABELS "check;live" TIMEOUT 400 COST 100)
 endforeach()
 

@@ -56,6 +56,19 @@ def a_hand_back_waits_for_all_members(s):
         assert absent.name in wait_finding(lead, "shadow_down")["text"]
 
 
+@scenario(**UNMANAGED, flags=CALM)
+def a_slow_disk_delays_no_hand_back(s):
+    """A follower stores the hand-back only after its deadline, and resumes its Go conductor late."""
+    disk = slow_disk.SlowDisk(s.c.nodes[2])
+    with shadowing(s) as t:
+        t.switch("take-over")
+        disk.set(1200)
+        s.wait_moving(4)
+        assert "Go op-conductor is in charge" in t.ctl(t.active(), "shadow", "hand-back", "--yes", code=None)
+        disk.set(0)
+        t.assert_in_charge("go")
+
+
 @scenario(**{**UNMANAGED, "block_time_ms": 200}, flags=CALM)
 def switches_on_a_fast_chain(s):
     """The followers' reported heads are several blocks old, which is no obstacle. A demotion is pointed out."""

@@ -247,7 +247,7 @@ static void a_hand_back_waits_for_members_and_blocks(void **state)
     in.is_forced = true;
     in.members[2].report.done_step = 0;
     assert_int_equal(mode(), SHADOW_HANDING_BACK);
-    in.members[2].has_applied_switch = true;
+    in.members[2].has_reported_since = true;
     assert_int_equal(mode(), SHADOW_GIVING_HEAD);
     in.members[2].report.go_state = GO_UNREACHABLE;
     in.switch_ms = LIMIT_SWITCH_MS;
