@@ -1,6 +1,8 @@
 #include "rpcd/access/forwarded_call.h"
 
+#include "rpcd/fields/member_name.h"
 #include "shared/base/err.h"
+#include "shared/base/utf8.h"
 #include "shared/json/json_text.h"
 
 #include <inttypes.h>
@@ -18,13 +20,24 @@ static void sign(const uint8_t key[JWT_MAC_BYTES], const uint8_t *data, size_t l
     jwt_sign(key, (const char *)data + FORWARDED_CALL_SIGNATURES_BYTES, len - FORWARDED_CALL_SIGNATURES_BYTES, ret);
 }
 
+/* JSON cannot carry a name that is not UTF-8, so such a name is masked. */
+static const char *name_for_json(const char *name, char buffer[SERVER_ID_SIZE])
+{
+    if (utf8_is_valid(name, strlen(name)))
+        return name;
+    snprintf(buffer, SERVER_ID_SIZE, "%s", name);
+    member_name_mask(buffer);
+    return buffer;
+}
+
 int forwarded_call_encode(const struct forwarded_call *p, const struct call_keys *keys,
                           uint8_t ret[CALL_REQUEST_MAX_BYTES])
 {
     char to[ESCAPE_MAX_BYTES * SERVER_ID_SIZE + 2], who[ESCAPE_MAX_BYTES * WHO_SIZE + 2];
     if (p->call.len > TEXT_MAX_BYTES)
         return OC_ERANGE;
-    const size_t to_len = json_string_encode(p->to, to, sizeof to);
+    char name[SERVER_ID_SIZE];
+    const size_t to_len = json_string_encode(name_for_json(p->to, name), to, sizeof to);
     const size_t who_len = json_string_encode(p->who, who, sizeof who);
     const int n =
         snprintf((char *)ret + FORWARDED_CALL_SIGNATURES_BYTES, TEXT_MAX_BYTES,
@@ -82,14 +95,6 @@ static bool parse(struct json_cursor text, struct forwarded_call *ret)
     return is_fully_parsed && ret->access != 0 && ret->call.len > 0 && ret->call.at[0] == '{';
 }
 
-/* JSON cannot carry a name that is not UTF-8, so the names are compared as they are encoded. */
-static bool is_same_in_json(const char *a, const char *b)
-{
-    char encoded[2][ESCAPE_MAX_BYTES * SERVER_ID_SIZE + 2];
-    const size_t len = json_string_encode(a, encoded[0], sizeof encoded[0]);
-    return json_string_encode(b, encoded[1], sizeof encoded[1]) == len && memcmp(encoded[0], encoded[1], len) == 0;
-}
-
 const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct call_keys *keys, const char *self,
                                   uint64_t wall_ms, struct forwarded_call *ret)
 {
@@ -107,7 +112,8 @@ const char *forwarded_call_decode(const uint8_t *data, size_t len, const struct 
                                     .accepts_invalid_utf8 = true},
                ret))
         return MALFORMED;
-    if (!is_same_in_json(ret->to, self))
+    char name[SERVER_ID_SIZE];
+    if (strcmp(ret->to, name_for_json(self, name)) != 0)
         return "got a call that is meant for another member";
     const uint64_t age_ms = wall_ms > ret->wall_ms ? wall_ms - ret->wall_ms : ret->wall_ms - wall_ms;
     if (keys->count > 0 && age_ms > FORWARDED_CALL_MAX_AGE_MS)

@@ -2,6 +2,7 @@
 #include "rpcd/core/rpcd.h"
 #include "rpcd/fields/member_name.h"
 #include "rpcd/methods/methods.h"
+#include "shared/base/err.h"
 
 #include <string.h>
 
@@ -16,8 +17,13 @@ bool read_member_argument(struct rpc_call *call, unsigned index, char ret[SERVER
     for (const struct page_server *s = p.servers; s < p.servers + p.server_count; s++) {
         if (!member_name_is_shown_as(s->id, ret))
             continue;
-        if (match != NULL)
-            return true; /* A guess could remove the wrong member, so only the real name counts. */
+        if (match != NULL) { /* A guess could remove the wrong member. */
+            rpc_reply_outcome(
+                call, OC_ECONFLICT,
+                "the names of two members differ only in characters that cannot be shown. Run this on the leader or on "
+                "that member, and replace one of them with a node that has another name");
+            return false;
+        }
         match = s;
     }
     if (match != NULL)

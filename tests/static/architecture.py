@@ -98,8 +98,8 @@ MAY_INCLUDE = {
         "checks": "l1 rpc",
     },
     "rpcd": {
-        "access": "",
         "fields": "",
+        "access": "fields",
         "report": "fields",
         "findings": "report",
         "status": "report",
