@@ -199,7 +199,9 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
 void doctor_check_cluster(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_consensus_down) {
-        doctor_add(r, DOCTOR_ERROR, FINDING_CONSENSUS_DOWN, "conductorctl events shows why the process exited",
+        doctor_add(r, DOCTOR_ERROR, FINDING_CONSENSUS_DOWN,
+                   "conductorctl events shows why the process exited. If it does not finish starting, check whether "
+                   "the disk of --raft.storage.dir hangs",
                    "this node %s", conductor_status_explain_no_leader(s));
         return;
     }

@@ -21,6 +21,9 @@ static bool misses_log_entries(const struct conductor_status *s)
 static bool cannot_be_dialled(const struct conductor_status *s)
 {
     unsigned reporting = 0;
+    const uint64_t uptime_ms = s->processes[CHILD_CONSENSUS].uptime_ms;
+    if (uptime_ms != 0 && uptime_ms < LIMIT_UNREACHABLE_MS) /* The members have not had the time to dial it. */
+        return false;
     FOR_EACH_MEMBER (m, s)
         if (m->is_voter && (m->is_self || m->is_current))
             reporting++;

@@ -91,9 +91,10 @@ void conductor_on_health(struct conductor *c, const struct msg_health *h)
      * predate the start. The result of the start command provides the state instead. */
     if (c->sequencer.step != STEP_START)
         op_node_observe_sequencer(&f->node, sequencer_observation_of(h->sequencer_active));
-    if (changes.may_be_new)
+    const bool has_hung = ((f->node.failing | changes.passes_again) & HEALTH_BIT(HEALTH_NODE_HANGS)) != 0;
+    if (changes.may_be_new && !has_hung)
         attempt_note_new_op_node(&c->attempt);
-    if (changes.has_recovered || (changes.passes_again & ~HEALTH_BITS_OF_PROGRESS) != 0)
+    if (changes.has_recovered || changes.may_be_new || (changes.passes_again & ~HEALTH_BITS_OF_PROGRESS) != 0)
         attempt_note_repair(&c->attempt);
     if ((changes.passes_again & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0)
         round_note_fresh_safe_head(&c->round, f, attempt_result_of(&c->attempt, f));

@@ -723,7 +723,7 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "a is suspected of not publishing its blocks"
-              description: "While it led, no follower received its blocks by gossip. Check its signer and its peers before it leads again."
+              description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
               runbook: docs/runbooks.md#opconductorpublishingsuspected
   - name: empty blocks
     interval: 5s

@@ -16,7 +16,7 @@ tests:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
               summary: "The mTLS certificate of a expires on 1970-01-12 13:46:40 +0000 UTC"
-              description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files. No restart is needed."
+              description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
               runbook: docs/runbooks.md#opconductorcertificateexpires
   - name: switches that an operator forgot
     interval: 5s

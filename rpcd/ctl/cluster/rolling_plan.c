@@ -223,11 +223,14 @@ struct rolling_step rolling_find_unfinished_grace(const struct rolling_plan *pla
 {
     struct rolling_step step = {.action = ROLLING_FINISH, .member = plan->count};
     uint64_t oldest_ms = 0;
+    unsigned never_restarted = 0;
     for (unsigned i = 0; i < plan->count; i++) {
         const struct rolling_member *m = &plan->members[i];
         const struct member_status *seen = member_find(status, m->name);
         if (m->state != ROLLING_PENDING)
             continue;
+        if (m->incarnation == 1)
+            never_restarted++;
         if (seen->is_leader) {
             step.member = i;
         } else if (member_is_ready(seen) && !seen->has_published_nothing && m->uptime_ms > oldest_ms) {
@@ -238,7 +241,8 @@ struct rolling_step rolling_find_unfinished_grace(const struct rolling_plan *pla
     if (step.member == plan->count || !status->is_leader || status->halt.kind != HALT_NONE)
         return step;
     const struct rolling_member *leader = &plan->members[step.member];
-    const bool is_new = leader->incarnation > 1 && leader->uptime_ms < oldest_ms;
+    /* A grace period begins only when all op-nodes but one have been restarted. */
+    const bool is_new = never_restarted <= 1 && leader->incarnation > 1 && leader->uptime_ms < oldest_ms;
     const bool has_led_briefly = status->self->clock_ms < status->last_takeover_wall_ms + grace_ms;
     if (is_new && (has_led_briefly || status->self->gossip == GOSSIP_MISSING))
         step.action = ROLLING_VERIFY;

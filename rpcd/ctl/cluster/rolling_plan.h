@@ -8,8 +8,8 @@
  * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
  * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
  *    restarted must import them. No op-node may have exited unasked since the rolling restart last found it healthy.
- *    If gossip worked before, another member must also receive the blocks by gossip. Otherwise leadership is
- * transferred back, and the rolling restart ends.
+ *    If gossip worked before, another member must also receive the blocks by gossip. If any of that fails,
+ *    leadership is transferred back, and the rolling restart ends.
  * 4. The former leader restarts.
  *
  * Each step is chosen from a fresh status, because a failover can move leadership at any time. If it has already moved
