@@ -149,7 +149,10 @@ void attempt_update(struct attempt *t, const struct facts *f, const struct asses
 
     if (leads && a->gossip == GOSSIP_RECEIVED) {
         t->suspicion.until_ns = 0;
-        t->has_published_nothing = false;
+        /* A leader may yield to a repaired voter after a few missed blocks, while its earlier ones still count as
+         * received. */
+        if (!f->gossip.is_last_block_missed && a->result != ATTEMPT_UNPUBLISHED)
+            t->has_published_nothing = false;
     } else if (attempt_result_of(t, f) == ATTEMPT_UNPUBLISHED) {
         t->suspicion.term = t->term;
         t->suspicion.until_ns = f->now_ns + LIMIT_LASTING_FAULT_MS * MS_NS;

@@ -205,6 +205,21 @@ static void a_leader_that_returns_keeps_the_term_of_its_attempt(void **state)
     assert_int_equal(attempt.term, 1);
 }
 
+static void only_new_blocks_disprove_that_a_leader_has_published_nothing(void **state)
+{
+    (void)state;
+    facts.cluster.leadership = LEADERSHIP_HERE;
+    facts.gossip.is_last_block_missed = true;
+    attempt_update(&attempt, &facts, &(struct assessment){.result = ATTEMPT_UNPUBLISHED, .gossip = GOSSIP_RECEIVED},
+                   true);
+    attempt_update(&attempt, &facts, &(struct assessment){.gossip = GOSSIP_RECEIVED}, true);
+    assert_true(attempt.has_published_nothing);
+
+    facts.gossip.is_last_block_missed = false;
+    attempt_update(&attempt, &facts, &(struct assessment){.gossip = GOSSIP_RECEIVED}, true);
+    assert_false(attempt.has_published_nothing);
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -223,6 +238,7 @@ int main(void)
         T(a_new_head_excuses_a_stall_but_not_a_signer),
         T(rejected_starts_are_known_until_a_repair),
         T(a_leader_that_returns_keeps_the_term_of_its_attempt),
+        T(only_new_blocks_disprove_that_a_leader_has_published_nothing),
     };
     return cmocka_run_group_tests_name("attempt", tests, NULL, NULL);
 }
