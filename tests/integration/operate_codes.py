@@ -60,6 +60,33 @@ def halt_outcomes(bin_dir):
         server.shutdown()
 
 
+class FailsOnce(http.server.BaseHTTPRequestHandler):
+    """Answers the first call with an error, and passes the others to a conductor."""
+
+    def do_POST(self):
+        call = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        answer = fetch(self.server.node, body=call) if self.server.has_failed else {
+            "error": {"code": -32000, "message": "try again"}}
+        self.server.has_failed = True
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(answer).encode())
+
+    def log_message(self, *args):
+        pass
+
+
+def check_wait_after_an_error(c, node):
+    node.ctl("node", "stop", "--yes")
+    cl.wait_for(lambda: "is ready" not in node.ctl("wait-ready", "--timeout", "1", code=None), 10, "op-node to be down")
+    with http.server.HTTPServer(("127.0.0.1", 0), FailsOnce) as server:
+        server.node, server.has_failed = node, False
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        done = ctl(c.bin_dir, f"127.0.0.1:{server.server_port}", "wait-ready", "--timeout", "2")
+        server.shutdown()
+    assert done.returncode == 4, done
+
+
 def check_errors(leader, follower):
     for node, call, reason in ((follower, ["conductor_halt"], "not_leader"),
                                (leader, ["conductor_onMember", follower.name, "conductor_halt"], "not_leader"),
@@ -110,6 +137,7 @@ def cluster(bin_dir):
         check_errors(leader, followers[0])
         check_override(c, leader, followers[0])
         check_resume(c, leader)
+        check_wait_after_an_error(c, followers[0])
         check_lost_quorum(c, leader, followers)
 
 
