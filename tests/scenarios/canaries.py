@@ -33,7 +33,7 @@ def deploy_stops_a_wrong_key_at_the_first_host(s):
 
 @scenario(**CALM)
 def deploy_tests_a_single_changed_host(s):
-    """Leadership returns afterwards, and a rerun tests a failed host again. A drained host is changed without a test."""
+    """Leadership returns afterwards, and a rerun tests a failed host again. A drained host changes without a test."""
     lead = s.c.wait_sequencer()
     node = s.others(lead)[0]
     assert f"{node.name}: has passed" in expect_deploy(s, NEW_KEY, 0, [node])[0] and s.c.wait_sequencer() is lead

@@ -6,4 +6,6 @@ foreach(name stored stored_shadow surface commands)
   add_custom_target(upgrade.${name} DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
                     op-conductor-relay conductorctl op-node-sim) # for tests/mutants
 endforeach()
-set_tests_properties(upgrade.stored PROPERTIES COST 100)
+set_tests_properties(upgrade.stored PROPERTIES COST 200 TIMEOUT 600)
+# Both use the addresses in the stored logs. Waiting for them inside a test would count against its timeout.
+set_tests_properties(upgrade.stored upgrade.stored_shadow PROPERTIES RESOURCE_LOCK stored_ports)
