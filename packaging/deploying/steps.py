@@ -193,10 +193,13 @@ def add_members(job: Job) -> None:
 
 # ---- the canary ----
 
-def move_leadership(job: Job, via: Host, name: str) -> str:
+def move_leadership(job: Job, name: str) -> str:
     """Returns the error, or "". A failed transfer costs blocks, so this waits for the target and then tries once."""
     job.wait_for(lambda: "" if canary.can_get_leadership(name, job.hosts) else "it is not ready")
-    error = conductorctl(via, "transfer", name)
+    # Ask the leader itself if ssh reaches it. A host whose JWT secret has just changed cannot forward the call.
+    leader = canary.find_leader(job.hosts)
+    asked = min(job.hosts, key=lambda host: (bool(host.ssh_error), host.name != leader, host.name != name))
+    error = conductorctl(asked, "transfer", name)
     # The call also fails if it meets a failover, which may have the same target.
     return job.wait_for(lambda: "" if canary.find_leader(job.hosts) == name else last_line(error), is_brief=True)
 
@@ -215,7 +218,7 @@ def observe_gossip(job: Job) -> None:
     wait()
     if host := canary.find_untried_host(job.hosts):
         say(f"{host.name}: gets leadership, because the leader has the new settings and publishes nothing")
-        move_leadership(job, host, host.name)
+        move_leadership(job, host.name)
         wait()
 
 
@@ -245,16 +248,16 @@ def test_canary(job: Job, host: Host, left: list[Host]) -> bool:
         say(f"{host.name}: is not tested as the canary, because {obstacle}")
         return False
     say(f"{host.name}: is the canary, and leads until another member receives its blocks by gossip")
-    problem = move_leadership(job, host, host.name) or await_gossip(job, host)
+    problem = move_leadership(job, host.name) or await_gossip(job, host)
     if problem or former not in unchanged:
         job.survey()
         fallback = canary.choose_fallback(host, former, unchanged, job.hosts) if problem else former
-        via = next((other for other in job.reached if other.name == fallback), host)
-        error = move_leadership(job, via, fallback)
+        error = move_leadership(job, fallback)
         say(f"{fallback}: did not get leadership back: {error}" if error else f"{fallback}: leads")
     if problem:
+        waiting = [other.name for other in left if other.needs_restart or other.changes]
         raise Failure(f"the canary {host.name} has failed: {problem}. Check its sequencer key, its signer and its "
-                      f"peers. It keeps the new settings. Not changed: {', '.join(unchanged) or 'no host'}. "
+                      f"peers. It keeps the new settings. Not changed: {', '.join(waiting) or 'no host'}. "
                       "Correct the settings and run this again, or skip the test with --no-canary")
     return True
 
