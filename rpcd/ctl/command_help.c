@@ -1,4 +1,4 @@
-/* packaging/generate-docs and tests/upgrade/surface.py parse the help that this file prints, so they depend on its
+/* packaging/generate and tests/upgrade/surface.py parse the help that this file prints, so they depend on its
  * headings and indentation. */
 #include "rpcd/ctl/command_help.h"
 

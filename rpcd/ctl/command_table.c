@@ -1,4 +1,4 @@
-/* After changing this table, run packaging/generate-docs. The help texts mark literals with backticks, as Markdown
+/* After changing this table, run packaging/generate. The help texts mark literals with backticks, as Markdown
  * does. */
 #include "rpcd/ctl/command_table.h"
 

@@ -11,7 +11,7 @@ static bool walk_over(struct json_walk *walk, struct json_span value)
 }
 
 /* Returns whether this conductor serves the method that an OpenRPC description is about. The description comes from
- * packaging/generate-rpc-docs, which always writes the method's name as the first JSON member. */
+ * packaging/generate, which always writes the method's name as the first JSON member. */
 static bool is_served(const struct rpcd *app, struct json_span description)
 {
     struct json_walk walk;

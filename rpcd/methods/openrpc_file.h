@@ -1,4 +1,4 @@
-/* The contents of openrpc.json as a NUL-terminated string. packaging/generate-rpc-docs generates the JSON file, and
+/* The contents of openrpc.json as a NUL-terminated string. packaging/generate generates the JSON file, and
  * embed.cmake compiles it in. */
 #ifndef OC_RPCD_METHODS_OPENRPC_FILE_H
 #define OC_RPCD_METHODS_OPENRPC_FILE_H

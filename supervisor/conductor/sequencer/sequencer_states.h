@@ -20,7 +20,7 @@
  * 3. A transfer continues even if the last block does not come or the stop fails, because a hung op-node must not
  *    keep leadership here. That is safe, because a former leader's op-node cannot commit.
  *
- * packaging/generate-state-diagram draws the diagram in docs/internals/architecture.md from the enums below and from
+ * packaging/generate draws the diagram in docs/internals/architecture.md from the enums below and from
  * the table. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_STATES_H
 #define OC_SUPERVISOR_CONDUCTOR_SEQUENCER_SEQUENCER_STATES_H

@@ -1,21 +1,14 @@
-#!/usr/bin/env python3
-"""Writes docs/reference/rpc.md, and rpcd/methods/openrpc.json for rpc.discover, from the table of methods and their
-descriptions.
-
-    packaging/generate-rpc-docs            writes the files
-    packaging/generate-rpc-docs --check    fails if a file is out of date
-
-Both fail if a method or route lacks its description, or if that does not fit the code.
-"""
-import argparse
+"""Renders docs/reference/rpc.md, and rpcd/methods/openrpc.json for rpc.discover, from the table of methods and their
+descriptions. Fails if a method or route lacks its description, or if that does not fit the code."""
 import dataclasses
 import json
 import pathlib
 import re
-import sys
 import tomllib
 from collections.abc import Iterable, Iterator
 from typing import Any
+
+from .files import Files, InputError
 
 Json = dict[str, Any]
 
@@ -52,7 +45,7 @@ def read_methods(root: pathlib.Path) -> dict[str, Method]:
     text = (root / TABLE).read_text(encoding="utf-8")
     methods = {name: Method(name, signature, kind, token.lower()) for name, signature, kind, token in ROW.findall(text)}
     if len(methods) != len(re.findall(r"^ +X\(", text, re.M)):
-        sys.exit(f"generate-rpc-docs: cannot read every row of {TABLE}")
+        raise InputError(f"cannot read every row of {TABLE}")
     return methods
 
 
@@ -249,7 +242,7 @@ def route_section(name: str, route: Json) -> Iterator[str]:
 def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
     groups = {key: [name for name, about in source["methods"].items() if about["group"] == key]
               for key in source["groups"]}
-    yield f"# RPC\n\n<!-- Written by packaging/generate-rpc-docs. Change {DESCRIPTIONS} instead. -->"
+    yield f"# RPC\n\n<!-- Written by packaging/generate. Change {DESCRIPTIONS} instead. -->"
     yield source["introduction"].strip()
     yield table(("method", "token", "leader only", "what it does"),
                 ((link(name), methods[name].token, "yes" if methods[name].is_leader_only else "",
@@ -274,29 +267,10 @@ def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
                     ((f"`{field}`", type_text(kind), meaning) for field, (kind, meaning) in fields.items()))
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--check", action="store_true", help="write nothing")
-    parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).resolve().parents[1],
-                        help="the source tree (default: that of this file)")
-    args = parser.parse_args()
-    methods = read_methods(args.root)
-    source = tomllib.loads((args.root / DESCRIPTIONS).read_text(encoding="utf-8"))
-    problems = [f"{DESCRIPTIONS}: {problem}" for problem in check(args.root, methods, source)]
-    outputs = {} if problems else {"docs/reference/rpc.md": "\n\n".join(page_parts(methods, source)) + "\n",
-                                   "rpcd/methods/openrpc.json": openrpc(methods, source)}
-    for name, text in outputs.items():
-        path = args.root / name
-        if path.exists() and path.read_text(encoding="utf-8") == text:
-            continue
-        if args.check:
-            problems.append(f"{name} is out of date: run packaging/generate-rpc-docs")
-        else:
-            path.write_text(text, encoding="utf-8")
-    for problem in problems:
-        print(problem, file=sys.stderr)
-    return 1 if problems else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+def generate(root: pathlib.Path) -> Files:
+    methods = read_methods(root)
+    source = tomllib.loads((root / DESCRIPTIONS).read_text(encoding="utf-8"))
+    if problems := [f"{DESCRIPTIONS}: {problem}" for problem in check(root, methods, source)]:
+        raise InputError("\n".join(problems))
+    return {"docs/reference/rpc.md": "\n\n".join(page_parts(methods, source)),
+            "rpcd/methods/openrpc.json": openrpc(methods, source)}

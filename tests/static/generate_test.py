@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Changes a copy of the sources in one way at a time. packaging/generate-rpc-docs --check must name each change."""
+"""Changes a copy of the sources in one way at a time. packaging/generate --check must name each change."""
 import pathlib
 import shutil
 import subprocess
@@ -22,19 +22,25 @@ CHANGES = [
     (DESCRIPTIONS, '"Returns the current leader."', '""', "conductor_leaderWithID lacks about"),
     (DESCRIPTIONS, '"Returns the current leader."', '"Names it."', "openrpc.json is out of date"),
     ("docs/reference/rpc.md", "## Routes", "## Paths", "docs/reference/rpc.md is out of date"),
+    ("docs/reference/configuration.md", "--rpc.port", "--rpc.door", "configuration.md is out of date"),
+    ("docs/internals/architecture.md", "stateDiagram-v2", "stateDiagram", "architecture.md is out of date"),
+    ("packaging/prometheus/op-conductor-alerts.yml", "for: 2m", "for: 3m", "helm/alerts.yml is out of date"),
+    (".gitattributes", "/docs/reference/rpc.md", "/README.md", "lacks the line: /docs/reference/rpc.md"),
+    (".gitattributes", "/docs/reference/rpc.md", "/README.md", "README.md, which is not generated"),
 ]
 
 
 def check(root):
-    return subprocess.run([sys.executable, ROOT / "packaging/generate-rpc-docs", "--check", "--root", root],
+    return subprocess.run([sys.executable, ROOT / "packaging/generate", "--check", "--root", root],
                           capture_output=True, text=True, timeout=60, check=False)
 
 
 def main():
-    with tempfile.TemporaryDirectory(prefix="op-conductor-rpc-docs-") as directory:
+    with tempfile.TemporaryDirectory(prefix="op-conductor-generate-") as directory:
         root = pathlib.Path(directory)
-        for folder in ("rpcd", "supervisor", "consensus", "shared", "docs"):
+        for folder in ("rpcd", "supervisor", "consensus", "shared", "docs", "packaging"):
             shutil.copytree(ROOT / folder, root / folder)
+        shutil.copy(ROOT / ".gitattributes", root)
         done = check(root)
         assert done.returncode == 0, done.stderr
         for name, old, new, complaint in CHANGES:

@@ -1,0 +1,1 @@
+"""The parts of packaging/generate. Each returns the texts of its files, and writes nothing."""
