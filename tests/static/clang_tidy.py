@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
-"""clang-tidy over the product's sources, or with "all" over the tests' as well: clang_tidy.py BUILD_DIR [all]
-(tests/check has time for the former only).
+"""Runs clang-tidy over all C files that clang_tidy_exempt.txt does not list: clang_tidy.py BUILD_DIR
 
 The analyzer takes several minutes, so BUILD_DIR/clang-tidy/ remembers what has passed.
 A file is checked again when it changes, or one of its headers, its flags, the checks or clang-tidy.
@@ -18,18 +17,41 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PRODUCT = ("supervisor", "consensus", "healthd", "rpcd", "shared", "packaging")
+FOLDERS = ("supervisor", "consensus", "healthd", "rpcd", "shared", "packaging", "tests")
+EXEMPT = "tests/static/clang_tidy_exempt.txt"
 # The analyzer walks through a large heap. It is a fifth faster if malloc takes that in large steps and huge pages.
 TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432"
 
 
-def list_units(root, build, folders):
+def read_exempt(root):
+    lines = (root / EXEMPT).read_text(encoding="utf-8").splitlines()
+    return {root / line for line in lines if line and not line.startswith("#")}
+
+
+def list_checked_test_files(root, pattern):
+    return sorted(set((root / "tests").rglob(pattern)) - read_exempt(root))
+
+
+def list_units(root, build):
     """Some tests compile a file once more. Only other macros make it other code."""
-    first = {}
+    first, exempt = {}, read_exempt(root)
     for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
-        if entry["file"].startswith(tuple(f"{root / folder}/" for folder in folders)):
+        path = pathlib.Path(entry["file"])
+        if path not in exempt and any(path.is_relative_to(root / folder) for folder in FOLDERS):
             first.setdefault((entry["file"], *sorted(re.findall(r" -[DU]\S+", entry["command"]))), entry)
+    # This build has no command for a fuzz target, a library that a test compiles itself, or a header.
+    compiled = {file for file, *_ in first}
+    for file in (str(path) for path in list_checked_test_files(root, "*.[ch]") if str(path) not in compiled):
+        command = shlex.join(["cc", "-xc", "-std=c17", "-D_GNU_SOURCE", f"-I{root}", "-o", "unused.o", "-c", file])
+        first[(file,)] = {"directory": str(build), "file": file, "command": command}
     return list(first.values())
+
+
+def header_filter(root):
+    """A new test may include an exempt header, whose findings must not count against it."""
+    product = "|".join(folder for folder in FOLDERS if folder != "tests")
+    of_tests = [re.escape(str(path)) for path in list_checked_test_files(root, "*.h")]
+    return "^(" + "|".join([rf"{re.escape(str(root))}/({product})/.*\.h", *of_tests]) + ")$"
 
 
 def flags_of(unit):
@@ -51,15 +73,16 @@ def has_passed(record):
     return known == fingerprint(known)
 
 
-def check_unit(root, build, unit):
+def check_unit(root, build, unit, shown_headers):
     """Returns the findings, or None if it has passed before."""
     program, checks = shutil.which("clang-tidy"), root / ".clang-tidy"
     record = build / "clang-tidy" / hashlib.sha256(unit["command"].encode()).hexdigest()
     if has_passed(record):
         return None
     headers, begin = record.with_suffix(".d"), time.time()
-    done = subprocess.run([program, "-quiet", f"--config-file={checks}", unit["file"], "--", *flags_of(unit),
-                           f"-Wp,-MD,{headers}"], cwd=unit["directory"], check=False, capture_output=True, text=True,
+    done = subprocess.run([program, "-quiet", f"--config-file={checks}", f"--header-filter={shown_headers}",
+                           unit["file"], "--", *flags_of(unit), f"-Wp,-MD,{headers}"],
+                          cwd=unit["directory"], check=False, capture_output=True, text=True,
                           env={**os.environ, "GLIBC_TUNABLES": TUNABLES})
     if done.returncode != 0:
         return f"{done.stdout}{done.stderr}{unit['file']}: clang-tidy ended with {done.returncode}\n"
@@ -76,28 +99,30 @@ def note_progress(done, count):
         pathlib.Path(directory, "static.clang_tidy").write_text(f"{done} of {count} files", encoding="utf-8")
 
 
-def check(root, build, folders, progress=lambda done, count: None):
+def check(root, build, progress=lambda done, count: None):
     """Returns the findings, and how many files were checked anew."""
     (build / "clang-tidy").mkdir(exist_ok=True)
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        units, anew = list_units(root, build, folders), []
-        for done, result in enumerate(pool.map(lambda unit: check_unit(root, build, unit), units), 1):
+        units, shown_headers, anew = list_units(root, build), header_filter(root), []
+        for done, result in enumerate(pool.map(lambda unit: check_unit(root, build, unit, shown_headers), units), 1):
             progress(done, len(units))
             if result is not None:
                 anew.append(result)
-    return "".join(anew), len(anew)
+    # Otherwise a new file of that name would go unchecked.
+    gone = [f"{path} is gone: remove it from {EXEMPT}\n" for path in sorted(read_exempt(root)) if not path.exists()]
+    return "".join(anew + gone), len(anew)
 
 
 def main():
-    if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["all"]):
+    if len(sys.argv) != 2:
         sys.exit(__doc__)
     if not shutil.which("clang-tidy"):
         sys.exit("clang-tidy is missing: packaging/install-deps --tests")
-    build, folders = pathlib.Path(sys.argv[1]).resolve(), PRODUCT + (("tests",) if sys.argv[2:] else ())
-    count = len(list_units(ROOT, build, folders))
-    if count == 0:
+    build = pathlib.Path(sys.argv[1]).resolve()
+    if str(ROOT) not in (build / "compile_commands.json").read_text(encoding="utf-8"):
         sys.exit(f"{build} compiles no file of {ROOT}")
-    findings, anew = check(ROOT, build, folders, note_progress)
+    count = len(list_units(ROOT, build))
+    findings, anew = check(ROOT, build, note_progress)
     print(findings or f"clang-tidy: no finding in {count} files, of which {count - anew} had passed before")
     return 1 if findings else 0
 
