@@ -109,6 +109,8 @@ static bool has_batch(const struct sim *s, const struct block_ref *b, uint64_t n
 {
     if (b->is_invalid && s->mis.value[SW_refuse_invalid])
         return false;
+    if (s->mis.value[SW_last_batched] > 0 && b->number > (uint64_t)s->mis.value[SW_last_batched])
+        return false;
     return b->slot_ms + (uint64_t)s->mis.value[SW_safe_after_blocks] * s->cfg.block_time_ms <= now;
 }
 

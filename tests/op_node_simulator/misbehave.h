@@ -54,6 +54,7 @@
     X(first_reset_ms, "each of the resets with which base-consensus starts takes that long")                           \
     X(request_max_ms, "instead of the client's own time limit for a request")                                          \
     X(safe_after_blocks, "a block's batch is on L1 that many block times after the block (10)")                        \
+    X(last_batched, "the batcher is down: no block above this number gets a batch (0: it works)")                      \
     X(cross_safe_at, "as with interop: safe_l2 and finalized_l2 stay at this block, and local_safe_l2 goes on")        \
     X(future_time, "the rollup config schedules a fork named future for this Unix time")                               \
     X(seq_window, "a block without a batch that many L1 blocks after its origin is derived empty (0: never)")          \

@@ -71,6 +71,14 @@ class SimTest(SimCase):
         a.set(safe_after_blocks=1)
         a.wait_head(8)
 
+    def test_last_batched_block(self):
+        a = self.node("a", "--sim=safe_after_blocks=1", "--sim=last_batched=2")
+        a.wait_head(6)
+        self.assertEqual(a.sync_status()["safe_l2"]["number"], 2)
+        a.set(last_batched=0)
+        a.wait_head(a.head() + 3)
+        self.assertGreater(a.sync_status()["safe_l2"]["number"], 2)
+
     def test_without_l1(self):
         a = self.node("a", "--l1-block-time-ms=100")
         a.wait_head(1)
