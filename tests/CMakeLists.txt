@@ -2,16 +2,14 @@ if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 endif()
 
-# These test properties control how a test is run (see tests/runner/main.py):
-#   LABELS check   tests/check runs it, after the release build. tests/run runs every test without this label.
-#   LABELS live    With `check`: it runs real processes, so tests/check keeps it apart from those that only compute.
-#   LABELS quiet   It runs before the other tests, during the sanitizer build, so it can use only the release build.
-#   LABELS no_cluster
-#                  It starts no cluster. Such tests have a few job slots of their own, and run beside the cluster tests.
-#                  They get only the processor time that the clusters leave, so one that computes needs a long TIMEOUT.
-#   COST           The approximate duration in seconds. ctest starts the longest tests first.
-#   PROCESSORS     The number of job slots that a cluster test takes. There are nine per processor, since clusters mostly
-#                  wait. Those with sanitizers take two, or they would starve nodes and cause unplanned failovers.
+# ctest runs the C tests, the linters and the tests of the test tools. pytest runs all others (pytest.ini).
+# A test's label decides when it runs (tests/runner/stages.py):
+#   none         tests/run runs it. It is a unit test.
+#   cluster      tests/run runs it with few neighbours, because it starts a cluster with short timeouts.
+#   live         tests/check runs it with few neighbours, because it runs real processes.
+#   linters      tests/check runs it at a low priority, after the release build.
+#   simulators   The same, after it has also built the target `simulators` with sanitizers.
+# COST is the approximate duration in seconds. ctest starts the longest tests first.
 
 # Sets `result` to the object files of these helper sources. Each helper is compiled once, however many tests use it.
 # To define a macro for a helper, use set_source_files_properties.
@@ -42,7 +40,7 @@ function(oc_add_unit_test name)
   list(FILTER helpers EXCLUDE REGEX "_test\\.c$")
   list(FILTER T_SOURCES INCLUDE REGEX "_test\\.c$")
   set_source_files_properties(${T_SOURCES} PROPERTIES OC_REGISTERED TRUE)
-  list(APPEND helpers ${CMAKE_SOURCE_DIR}/tests/unit/own_session.c)
+  list(APPEND helpers ${CMAKE_SOURCE_DIR}/tests/unit/own_session.c ${CMAKE_SOURCE_DIR}/tests/unit/select_case.c)
   oc_helper_objects(objects "${helpers}" "oc_shared;${T_LIBS};PkgConfig::CMOCKA")
   add_executable(${name} ${T_SOURCES} ${objects})
   target_link_libraries(${name} PRIVATE oc_shared ${T_LIBS} PkgConfig::CMOCKA)
@@ -52,7 +50,7 @@ function(oc_add_unit_test name)
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 180)
   endif()
-  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT} LABELS no_cluster)
+  set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${T_TIMEOUT})
 endfunction()
 
 # Registers each NAME_test.c below this directory that no oc_add_unit_test has listed, as unit.PREFIX_NAME.
@@ -72,25 +70,29 @@ endfunction()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/op_node_simulator/CMakeLists.txt)
   add_subdirectory(op_node_simulator)
 endif()
-add_subdirectory(bench)
-add_subdirectory(sandbox)
+# So are the helper programs of the benchmarks and of the Python tests, which use the release build.
+foreach(dir bench installer sandbox systems)
+  add_subdirectory(${dir})
+endforeach()
+# All that the Python tests run. tests/mutants builds this instead of the unit tests.
+add_custom_target(programs DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
+                  op-conductor-relay conductorctl op-node-sim print-env-file older-kernel captured-consensus
+                  captured-healthd captured-rpcd captured-relay)
 if(BUILD_TESTING)
   add_custom_target(simulators) # what the seeded simulator campaigns need
   foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
-              unit/rpcd integration flashblocks page monitoring contract scenarios conformance chaos fuzz upgrade systems
-              installer)
+              unit/rpcd contract chaos fuzz)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${dir}/CMakeLists.txt)
       add_subdirectory(${dir})
     endif()
   endforeach()
   add_test(NAME static.runbooks COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/real_stack/runbooks_test.py)
   add_test(NAME static.comparison COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/real_stack/comparison_test.py)
-  set_tests_properties(static.runbooks static.comparison PROPERTIES LABELS check)
+  add_test(NAME static.vm_pages COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/vm/pages.py)
+  set_tests_properties(static.runbooks static.comparison static.vm_pages PROPERTIES LABELS linters)
   add_test(NAME runner.commands COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/runner/runner_test.py)
-  set_tests_properties(runner.commands PROPERTIES TIMEOUT 300 COST 30 LABELS "check;live")
-  # tests/run has a time budget, so tests/check also takes the chaos campaigns, the compatibility checks against Go, earlier
-  # releases and other systems, and the tests of the test tools.
-  foreach(dir chaos conformance upgrade systems op_node_simulator contract bench)
-    set_property(DIRECTORY ${dir} PROPERTY LABELS check live)
+  set_tests_properties(runner.commands PROPERTIES TIMEOUT 600 COST 30 LABELS live)
+  foreach(dir chaos op_node_simulator contract bench)
+    set_property(DIRECTORY ${dir} PROPERTY LABELS live)
   endforeach()
 endif()

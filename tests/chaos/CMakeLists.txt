@@ -6,7 +6,5 @@ add_test(NAME chaos.allocations
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/allocations --bin-dir ${CMAKE_SOURCE_DIR}/build/release/bin --quick)
 add_test(NAME chaos.rules COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/rules_test.py)
 set_tests_properties(chaos.fixed_seed chaos.allocations chaos.rules PROPERTIES TIMEOUT 600 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
-# The campaign measures how fast workers restart. Beside a full set of other clusters, a new rpcd can wait for seconds.
-# It is the longest check, so the others still finish in the remaining slots while it runs.
-set_tests_properties(chaos.fixed_seed PROPERTIES COST 350 TIMEOUT 900 PROCESSORS 10)
+set_tests_properties(chaos.fixed_seed PROPERTIES COST 350 TIMEOUT 900)
 set_tests_properties(chaos.allocations PROPERTIES COST 30)

@@ -60,7 +60,7 @@ oc_conductor_sim_scenario(return_among_rejected_starts "a return of L1 among rej
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)
-set_tests_properties(${campaigns} PROPERTIES LABELS check TIMEOUT 3600)
+set_tests_properties(${campaigns} PROPERTIES LABELS simulators TIMEOUT 3600)
 if(OC_SANITIZE) # tests/run does not need it, and tests/check builds the target `simulators`
   set_target_properties(conductor_sim PROPERTIES EXCLUDE_FROM_ALL TRUE)
 endif()

@@ -1,17 +1,20 @@
 """The conductor's acceptance tests in Optimism's repository (op-acceptance-tests/tests/base/conductor): the same
 calls, in the same order and with the same expectations, against our conductors and unmanaged op-node simulators.
 
-Each row has a cluster of its own, formed as op-devstack forms it. Where docs/reference/compatibility.md lists a
-difference, the row asserts our behaviour, and a comment says so. Optimism's sequencer_admin test runs without a
+Each test has a cluster of its own, formed as op-devstack forms it. Where docs/reference/compatibility.md lists a
+difference, the test asserts our behaviour, and a comment says so. Optimism's sequencer_admin test runs without a
 conductor. Here it addresses the leader of a paused cluster, which must not interfere. The unsafe_payload tests
-concern only a replica, and have no row.
+concern only a replica, and have no test here.
 """
-import concurrent.futures
 import contextlib
 import time
 
-from fixtures import check_logs, cl, directory
+import pytest
+
+from fixtures import cl
 from outside import OutsideNode
+
+pytestmark = pytest.mark.production_timing
 
 BLOCK_MS = 500
 TIMEOUT_S = 30
@@ -161,27 +164,30 @@ def form(nodes):
     sole_sequencer(nodes)
 
 
-def play(row, flags, bin_dir):
-    options = {"bin_dir": bin_dir, "block_time_ms": BLOCK_MS, "payload_bytes": 2000, "flags": flags}
-    with directory() as path, cl.Cluster(path, **options) as c:
+@pytest.fixture
+def checks():
+    """The health flags. A test overrides this fixture with a parameter."""
+    return HOURLY_CHECKS
+
+
+@pytest.fixture
+def nodes(clusters, checks):
+    with clusters.unstarted(block_time_ms=BLOCK_MS, payload_bytes=2000, flags=checks) as c:
         c.nodes = [OutsideNode(c, n.index, (n.rpc_port, n.consensus_port, n.node_port, n.el_port)) for n in c.nodes]
-        try:
-            for n in c.nodes:
-                n.start_op_node("--sequencer.stopped")
-            for n in c.nodes:
-                n.start(bootstrap=n.index == 0, extra=["--paused"] if n.index else [])
-            form(c.nodes)
-            row(c.nodes)
-        finally:
-            for n in c.nodes:
-                n.stop_op_node()
+        for n in c.nodes:
+            n.start_op_node("--sequencer.stopped")
+        for n in c.nodes:
+            n.start(bootstrap=n.index == 0, extra=["--paused"] if n.index else [])
+        form(c.nodes)
+        yield c.nodes
+        for n in c.nodes:
+            n.stop_op_node()
         c.check_journals()
-        check_logs(c)
 
 
-# ---- the rows ----
+# ---- the tests ----
 
-def cluster_startup(nodes):
+def test_cluster_startup(nodes):
     advances(sole_sequencer(nodes))
 
 
@@ -193,7 +199,7 @@ def stop_conductor(node):
     assert node.stop() == 0
 
 
-def disaster_recovery(nodes):
+def test_disaster_recovery(nodes):
     leader = sole_sequencer(nodes)
     survivor, third = without(nodes, leader)
     stop_conductor(third)
@@ -223,7 +229,8 @@ def disaster_recovery(nodes):
         refused(NOT_PROXIED, survivor.call, *call)
 
 
-def failover(nodes):
+@pytest.mark.parametrize("checks", [FAST_CHECKS], ids=["fast"])
+def test_failover(nodes):
     failed = sole_sequencer(nodes)
     last_number = head(failed)[0]
     failed.stop_op_node()
@@ -237,7 +244,8 @@ def failover(nodes):
     follows(without(survivors, successor)[0], successor)
 
 
-def health(nodes):
+@pytest.mark.parametrize("checks", [STRICT_CHECKS], ids=["strict"])
+def test_health(nodes):
     first = nodes[0]
     healthy(first)
     # Go overlooks the stop until the head is stale, and then fails over. We resume the chain before that, unless the
@@ -250,7 +258,7 @@ def health(nodes):
     until(lambda: first.call("conductor_sequencerHealthy") is False, "the stopped sequencer to be unhealthy")
 
 
-def leadership_transfer(nodes):
+def test_leadership_transfer(nodes):
     leader = sole_sequencer(nodes)
     addresses = {s["id"]: s["addr"] for s in members(nodes[0])["servers"]}
     assert sorted(addresses) == [n.name for n in nodes]
@@ -272,7 +280,7 @@ def leadership_transfer(nodes):
         follows(n, successor)
 
 
-def membership(nodes):
+def test_membership(nodes):
     leader = sole_leader(nodes)
     member = without(nodes, leader)[0]
     before = members(leader)
@@ -283,7 +291,7 @@ def membership(nodes):
     assert sorted(members(leader)["servers"], key=lambda s: s["id"]) == before["servers"]
 
 
-def stale_membership_version(nodes):
+def test_stale_membership_version(nodes):
     leader = sole_leader(nodes)
     member = without(nodes, leader)[0]
     before = members(leader)
@@ -293,7 +301,7 @@ def stale_membership_version(nodes):
         assert members(leader) == before
 
 
-def proxy(nodes):
+def test_proxy(nodes):
     leader = sole_sequencer(nodes)
     follower = without(nodes, leader)[0]
     target = head(leader)[0] + 2
@@ -304,7 +312,7 @@ def proxy(nodes):
         refused(NOT_PROXIED, follower.call, *call)
 
 
-def publication(nodes):
+def test_publication(nodes):
     leader = sole_sequencer(nodes)
     follower = without(nodes, leader)[0]
     advances(leader)
@@ -331,7 +339,7 @@ def publication(nodes):
     follows(follower, successor)
 
 
-def sequencer_admin(nodes):
+def test_sequencer_admin(nodes):
     leader = sole_sequencer(nodes)
     call_all(nodes, "conductor_pause")
     advances(leader, 1)
@@ -343,19 +351,3 @@ def sequencer_admin(nodes):
     leader.node_call("admin_startSequencer", last_hash)
     until(leader.sequencing, "the sequencer to run again")
     advances(leader, 1)
-
-
-ROWS = ((disaster_recovery, HOURLY_CHECKS), (publication, HOURLY_CHECKS), (sequencer_admin, HOURLY_CHECKS),
-        (health, STRICT_CHECKS), (proxy, HOURLY_CHECKS), (leadership_transfer, HOURLY_CHECKS), (failover, FAST_CHECKS),
-        (membership, HOURLY_CHECKS), (stale_membership_version, HOURLY_CHECKS), (cluster_startup, HOURLY_CHECKS))
-
-
-def check_all(bin_dir, report):
-    def run(row, flags):
-        try:
-            play(row, flags, bin_dir)
-        except cl.RpcError as e:
-            raise AssertionError(f"a call was refused: {e}") from e
-
-    with concurrent.futures.ThreadPoolExecutor(3) as pool:
-        list(pool.map(lambda entry: report.run("acceptance", entry[0].__name__, run, *entry), ROWS))

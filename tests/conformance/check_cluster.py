@@ -6,13 +6,16 @@ called: leader, follower, target (a follower chosen by the row), each (every nod
 op-node.
 """
 import concurrent.futures
+import contextlib
 import json
 import signal
 
+import pytest
+
 import wire
 from fakenode import FakeNode
-from fixtures import QuietCluster, check_logs, cl, directory, lone_conductor, wait_rpc, wait_true
-from report import fill, match
+from fixtures import QuietCluster, cl, lone_conductor, wait_rpc, wait_true
+from report import check_in_order, fill, match
 
 BLOCK_MS = 500
 # What op-conductor-ops asks every sequencer before each command: (of the op-node?, method, shape)
@@ -196,33 +199,29 @@ def check_lone(row, node):
     match(fill(row["answer"], values), wire.call(node.rpc_port, row["method"], *fill(row["params"], values)))
 
 
-def check_all(bin_dir, report):
-    with directory() as path:
-        cluster = cl.Cluster(path, bin_dir=bin_dir, block_time_ms=BLOCK_MS, payload_bytes=2000)
-        try:
-            cluster.start()
-            for node in cluster.nodes:
-                wait_rpc(node)
-                cl.wait_for(lambda node=node: answers(node.node_port), 20, f"the op-node of {node.name}")
-            story = Story(cluster)
+@pytest.mark.production_timing
+def test_stories(clusters):
+    with clusters.unstarted(block_time_ms=BLOCK_MS, payload_bytes=2000) as cluster:
+        cluster.start()
+        for node in cluster.nodes:
+            wait_rpc(node)
+            cl.wait_for(lambda node=node: answers(node.node_port), 20, f"the op-node of {node.name}")
+        with contextlib.closing(Story(cluster)) as story:
             for file in ("bootstrap", "methods", "membership", "transfer", "operations", "stop"):
-                report.run_file(file, check_story, story)
-            report.run("stop", "5 the journals of all op-nodes tell one chain", cluster.check_journals)
-            report.run("stop", "no sanitizer says anything", check_logs, cluster)
-            story.close()
-        finally:
-            cluster.destroy()
-    with lone_conductor(bin_dir) as node:
-        report.run_file("lone", check_lone, node)
-    with directory() as path:
-        cluster = QuietCluster(path, bin_dir, 3)
-        try:
-            for node in cluster.nodes:
-                node.start(bootstrap=node.index == 0, extra=["--paused"])
-            for node in cluster.nodes:
-                wait_rpc(node)
-            story = Story(cluster)
-            report.run_file("standby", check_story, story)
-            story.close()
-        finally:
-            cluster.destroy()
+                check_in_order(file, check_story, story)
+        cluster.check_journals()
+
+
+def test_lone(clusters):
+    with lone_conductor(clusters) as node:
+        check_in_order("lone", check_lone, node)
+
+
+def test_standby(clusters):
+    with clusters.unstarted(QuietCluster, nodes=3) as cluster:
+        for node in cluster.nodes:
+            node.start(bootstrap=node.index == 0, extra=["--paused"])
+        for node in cluster.nodes:
+            wait_rpc(node)
+        with contextlib.closing(Story(cluster)) as story:
+            check_in_order("standby", check_story, story)

@@ -11,11 +11,12 @@ import re
 import signal
 import subprocess
 import tempfile
-import time
+
+import pytest
 
 import wire
-from fixtures import QuietCluster, cl, directory, lone_conductor, wait_true
-from report import fill, load, match
+from fixtures import QuietCluster, cl, lone_conductor, wait_true
+from report import as_id, fill, for_each_row, load, match
 
 GOOD = {
     "consensus.addr": "127.0.0.1", "consensus.port": "50050", "raft.server.id": "seq-0", "raft.storage.dir": "/dev/null/x",
@@ -68,7 +69,21 @@ def expect(got, exit_code, *texts):
 
 # ---- the table of flags ----
 
-def check_help(row, help_text):
+def for_each_flag(key):
+    """Runs a test for each flag that has this key."""
+    return pytest.mark.parametrize("row", [row for row in load("flags") if row.get(key)], ids=lambda row: row["flag"])
+
+
+def for_each_value(kind, names):
+    """Runs a test for each of a flag's values of this kind. A value may come with the text of its error."""
+    cases = [(row, *([entry] if isinstance(entry, str) else entry)) for row in load("flags") for entry in row.get(kind, [])]
+    return pytest.mark.parametrize(names, cases, ids=[as_id(f"{row['flag']} {value}") for row, value, *_ in cases])
+
+
+@for_each_flag("flag")
+def test_help(bin_dir, row):
+    code, help_text, _ = run(bin_dir, ["--help"])
+    assert code == 0
     flag = row["flag"]
     head = re.search(rf"^ +--{re.escape(flag)}( .*)?\n((?:      .*\n)+)", help_text, re.M)
     assert head, "not in --help"
@@ -82,7 +97,8 @@ def check_help(row, help_text):
     assert bool(head.group(1)) != boolean, "--help shows a value for a boolean, or none for another type"
 
 
-def check_good(bin_dir, row, value):
+@for_each_value("good", "row, value")
+def test_good(bin_dir, row, value):
     flag = row["flag"]
     others = [*good(without=(flag,)), *row.get("with", [])]
     expect(run(bin_dir, [*others, f"--{flag}={value}"]), 1, LAST_CHECK)
@@ -91,7 +107,8 @@ def check_good(bin_dir, row, value):
         expect(run(bin_dir, [*others, f"-{flag}", value]), 1, LAST_CHECK)
 
 
-def check_bad(bin_dir, row, value, text):
+@for_each_value("bad", "row, value, text")
+def test_bad(bin_dir, row, value, text):
     """A value of the wrong form: by flag and by environment, in upstream's words around the reason."""
     flag, kind = row["flag"], row["type"]
     code, out, message = run(bin_dir, [*good(), f"--{flag}={value}"])
@@ -112,14 +129,16 @@ def check_bad(bin_dir, row, value, text):
     assert out.startswith("Incorrect Usage: could not parse"), f"standard output starts with {out[:200]!r}"
 
 
-def check_invalid(bin_dir, row, value, text):
+@for_each_value("invalid", "row, value, text")
+def test_invalid(bin_dir, row, value, text):
     """A value of the right form that the configuration cannot have."""
     flag = row["flag"]
     args = [*good(without=(flag,)), *row.get("with", []), f"--{flag}={value}"]
     expect(run(bin_dir, args), 1, "failed to setup: failed to read config: invalid config: ", text)
 
 
-def check_required(bin_dir, row):
+@for_each_flag("required")
+def test_required(bin_dir, row):
     flag = row["flag"]
     args = good(without=(flag,))
     want = f"failed to setup: failed to read config: missing required flags: flag {flag} is required"
@@ -127,27 +146,10 @@ def check_required(bin_dir, row):
     expect(run(bin_dir, args, {env_name(flag): GOOD[flag]}), 1, LAST_CHECK)
 
 
-def check_flags(bin_dir, report):
-    started = time.monotonic()
-    code, help_text, _ = run(bin_dir, ["--help"])
-    assert code == 0
-    for row in load("flags"):
-        flag = row["flag"]
-        report.run("flags", f"{flag} in --help", check_help, row, help_text)
-        if row.get("required"):
-            report.run("flags", f"{flag} is required", check_required, bin_dir, row)
-        for value in row.get("good", []):
-            report.run("flags", f"{flag} takes {value!r}", check_good, bin_dir, row, value)
-        for value, text in row.get("bad", []):
-            report.run("flags", f"{flag} cannot be {value!r}", check_bad, bin_dir, row, value, text)
-        for value, text in row.get("invalid", []):
-            report.run("flags", f"{flag} {value!r} is invalid", check_invalid, bin_dir, row, value, text)
-    print(f"flags: {report.counts.get('flags', 0)} rows in {time.monotonic() - started:.1f} s", flush=True)
-
-
 # ---- the rules of parsing ----
 
-def check_parsing(row, bin_dir):
+@for_each_row("parsing")
+def test_parsing(row, bin_dir):
     args = [] if row.get("bare") else good(row.get("without", ()))
     code, out, message = run(bin_dir, [*args, *row.get("args", [])], row.get("env"))
     assert code == row["exit"], f"exit code {code}, want {row['exit']}: {message or out[:300]}"
@@ -164,7 +166,8 @@ def check_parsing(row, bin_dir):
         assert not long, f"lines longer than {row['max_columns']} columns: {long[:3]}"
 
 
-def check_values(row, bin_dir):
+@for_each_row("values")
+def test_values(row, bin_dir):
     """What a run says it took, by texts of errors that show a value."""
     code, out, message = run(bin_dir, [*good(row.get("without", ())), *row.get("args", [])], row.get("env"))
     assert code == 1, f"exit code {code}: {out[:200]}"
@@ -210,7 +213,7 @@ def ask_rows(node, row, values):
             match(fill(want, values), look())
 
 
-def check_running(row, bin_dir):
+def check_running(row, clusters):
     """A conductor with these flags and variables runs, answers so, and logs so."""
 
     def prepare(fake):
@@ -222,7 +225,7 @@ def check_running(row, bin_dir):
         for name, text in row.get("files", {}).items():
             (pathlib.Path(path) / name).write_text(text)
         extra = ["--log.format=json", *fill(row.get("args", []), values)]
-        with lone_conductor(bin_dir, extra, row.get("bootstrap", True), row.get("leads", True), prepare, row.get("env")) as node:
+        with lone_conductor(clusters, extra, row.get("bootstrap", True), row.get("leads", True), prepare, row.get("env")) as node:
             values.update(addr=node.consensus_addr, name=node.name)
             ask_rows(node, row, values)
             for want in fill(row.get("log", []), values):
@@ -245,19 +248,16 @@ def check_running(row, bin_dir):
             assert wait_true(lambda: not node.leftovers(), 5), f"left running: {node.leftovers()}"
 
 
-def check_exits(row, bin_dir):
+def check_exits(row, clusters):
     """A conductor that gives up by itself, and says why; what was there is left alone."""
-    with directory() as path:
-        node = QuietCluster(path, bin_dir, 1).nodes[0]
+    with clusters.unstarted(QuietCluster, nodes=1) as c:
+        node = c.nodes[0]
         storage = node.dir / "raft" / node.name
         storage.mkdir(parents=True)
         for name in row["storage_files"]:
             (storage / name).write_text("not ours")
-        try:
-            node.start(bootstrap=True)
-            code = node.process.wait(20)
-        finally:
-            node.cluster.destroy()
+        node.start(bootstrap=True)
+        code = node.process.wait(20)
         assert code == row["exits"], f"exit code {code}, want {row['exits']}:\n{node.log_text()}"
         for text in row["says"]:
             assert text in node.log_text(), f"want {text!r} in the log:\n{node.log_text()}"
@@ -265,8 +265,9 @@ def check_exits(row, bin_dir):
         assert left == set(row["storage_files"]), f"of the files only {left} are left"
 
 
-def check_start(row, bin_dir):
-    (check_exits if "exits" in row else check_running)(row, bin_dir)
+@for_each_row("start")
+def test_start(row, clusters):
+    (check_exits if "exits" in row else check_running)(row, clusters)
 
 
 def check_restarted(node, then, extra, values):
@@ -277,10 +278,3 @@ def check_restarted(node, then, extra, values):
     ask_rows(node, then, values)
     for want in then.get("log", []):
         check_line(node, want)
-
-
-def check_all(bin_dir, report):
-    check_flags(bin_dir, report)
-    report.run_file("parsing", check_parsing, bin_dir)
-    report.run_file("values", check_values, bin_dir)
-    report.run_file("start", check_start, bin_dir, together=4)

@@ -1,17 +1,20 @@
 """Section 5: what is asked of op-node, of the execution client and of others, what each answer means for health and for
 the control loop, with the texts in status, log and metrics."""
-import concurrent.futures
 import contextlib
 import http.client
 import json
 import time
 
+import pytest
+
 import exposition
 import loglines
 from check_payloads import VECTORS, commit
 from fakenode import HEADER, FakeNode, l2_block, sync_status
-from fixtures import QuietCluster, cl, directory, wait_rpc
-from report import load, match
+from fixtures import QuietCluster, cl, wait_rpc
+from report import check_in_order, match
+
+pytestmark = pytest.mark.sanitizers
 
 UNHEALTHY = "Sequencer is unhealthy"
 P2P = "--healthcheck.execution-p2p"
@@ -92,13 +95,12 @@ class HealthFake(FakeNode):
 class Conductors:
     """One conductor of each kind, each alone with its own fake."""
 
-    def __init__(self, path, bin_dir):
-        self.clusters, self.nodes, self.metrics, self.p2p = [], {}, {}, None
-        self.path, self.bin_dir = path, bin_dir
+    def __init__(self, clusters):
+        self.clusters, self.nodes, self.metrics, self.p2p = clusters, {}, {}, None
+        self.started = contextlib.ExitStack()
 
     def start(self, name, *extra, limits=("--healthcheck.safe-enabled", "--healthcheck.safe-interval=60")):
-        c = QuietCluster(f"{self.path}/{name}", self.bin_dir, 1)
-        self.clusters.append(c)
+        c = self.started.enter_context(self.clusters.unstarted(QuietCluster, nodes=1))
         node = self.nodes[name] = c.nodes[0]
         self.metrics[name] = cl.free_ports(1)[0]
         node.fake = HealthFake(node.node_port, node.el_port)
@@ -123,8 +125,7 @@ class Conductors:
             cl.wait_for(lambda n=node: cl.answers(n, "conductor_leader"), 20, f"{node.dir} to lead")
 
     def close(self):
-        for c in self.clusters:
-            c.destroy()
+        self.started.close()
         if self.p2p:
             self.p2p.close()
 
@@ -315,24 +316,18 @@ def check_not_enabled(all_):
     node.fake.set()
 
 
-def check_alone(bin_dir, report):
-    with directory() as path:
-        all_ = Conductors(path, bin_dir)
-        try:
-            all_.start_all()
-            for row in load("health_starts"):
-                report.run("health_starts", row["row"], check_start_error, row, all_)
-            report.run("health_starts", "5.1 start: sequencer already running", check_already_running, all_)
-            report.run_file("health", check_rule, all_)
-            report.run("health", "5.5 7 tolerance by number", check_tolerance, all_)
-            report.run("health", "5.5 7 tolerance begins anew with each bucket of time", check_buckets, all_)
-            report.run("health", "5.1 admin_conductorEnabled false, or unknown to op-node", check_not_enabled, all_)
-            report.run_file("health_calls", check_calls, all_)
-            report.run("health_calls", "5.2 execution-p2p-rpc-url", check_el_p2p_url, all_)
-            report.run("health_starts", "5.1 stop: sequencer not running", check_not_running, all_)
-            report.run("health", "no finding of a sanitizer", loglines.check_clean, all_.nodes.values())
-        finally:
-            all_.close()
+def test_conductors_alone(clusters):
+    with contextlib.closing(Conductors(clusters)) as all_:
+        all_.start_all()
+        check_in_order("health_starts", check_start_error, all_)
+        check_already_running(all_)
+        check_in_order("health", check_rule, all_)
+        check_tolerance(all_)
+        check_buckets(all_)
+        check_not_enabled(all_)
+        check_in_order("health_calls", check_calls, all_)
+        check_el_p2p_url(all_)
+        check_not_running(all_)
 
 
 # ---- the effect in a cluster ----
@@ -383,9 +378,9 @@ def check_all_unhealthy(row, c, fakes):
         fake.set()
 
 
-def check_cluster(bin_dir, report):
-    with directory() as path:
-        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=5_000)
+@pytest.mark.production_timing
+def test_effects_in_a_cluster(clusters):
+    with clusters.unstarted(block_time_ms=500, payload_bytes=5_000) as c:
         ports = cl.free_ports(3)
         fakes = {n: HealthFake(port) for n, port in zip(c.nodes, ports)}
         try:
@@ -399,23 +394,8 @@ def check_cluster(bin_dir, report):
             c.wait_sequencer(30)
             c.wait_blocks(2, 20)
             checks = {"leader": check_effect, "follower": check_follower, "all": check_all_unhealthy}
-            for row in load("health_effects"):
-                report.run("health_effects", row["row"], checks[row["on"]], row, c, fakes)
-            report.run("health_effects", "no two blocks of one height", c.check_journals)
-            report.run("health_effects", "no finding of a sanitizer", loglines.check_clean, c.nodes)
+            check_in_order("health_effects", lambda row: checks[row["on"]](row, c, fakes))
+            c.check_journals()
         finally:
-            c.destroy()
             for fake in fakes.values():
                 fake.close()
-
-
-def check_all(bin_dir, report):
-    """Both parts at once: they mostly wait for checks that come once a second. Their rows are in different files."""
-    def run(part):
-        started = time.monotonic()
-        part(bin_dir, report)
-        print(f"health: {part.__name__} in {time.monotonic() - started:.1f} s", flush=True)
-
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        for done in [pool.submit(run, part) for part in (check_alone, check_cluster)]:
-            done.result()

@@ -1,21 +1,22 @@
 """Section 8: the formats, levels and colours of the log, the messages that people alert on in a cluster to which things
 happen, and op-node's lines among ours."""
-import concurrent.futures
 import contextlib
 import json
 import os
-import pathlib
 import pty
 import re
 import signal
 import subprocess
 import threading
-import time
+
+import pytest
 
 import loglines
 from fakenode import FakeNode
-from fixtures import QuietCluster, cl, directory, wait_rpc
-from report import load, match
+from fixtures import QuietCluster, cl, wait_rpc, wait_true
+from report import for_each_row, load, match, naming
+
+pytestmark = pytest.mark.sanitizers
 
 STEP_TIMEOUT_S = 20
 # The head of a new cluster stands still until it has formed, and that takes seconds on a busy machine. So only the node
@@ -56,35 +57,34 @@ class Output:
         return self.text.decode().replace("\r\n", "\n")
 
 
-def run_once(bin_dir, row, command_tail=(), until=lambda text: True):
+def run_once(clusters, row, command_tail=(), until=lambda text: True):
     """Starts a conductor, lets it work a moment, stops it. Returns (its output, {pid: role or None})."""
-    with directory() as path:
-        c = QuietCluster(path, bin_dir, 1)
+    with clusters.unstarted(QuietCluster, nodes=1) as c:
         node = c.nodes[0]
         node.dir.mkdir(parents=True)
         out = Output(row.get("tty", False))
-        try:
-            command = [*node.command(bootstrap=True, extra=row["args"]), *command_tail]
-            node.fake = FakeNode(node.node_port, node.el_port)
-            with open(node.dir / "stderr", "wb") as errors:
-                node.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out.write_fd, stderr=errors,
-                                                env={**os.environ, **row.get("env", {})}, start_new_session=True)
-            wait_rpc(node)
-            cl.wait_for(lambda: node.status()["health_reason"] == "ok", 20, "the first health check")
-            cl.wait_for(lambda: until(out.text), 20, "the lines of the child")
-            pids = {x["pid"]: x["name"] for x in node.status()["children"] if x["pid"]}
-            pids[node.process.pid] = None
-            assert node.stop() == 0, "exit code after an ordered stop"
-            text = out.finish()
-            errors = (node.dir / "stderr").read_text()
-            assert errors == "", f"standard error has {errors!r}"
-            return text, pids
-        finally:
-            c.destroy()
+        command = [*node.command(bootstrap=True, extra=row["args"]), *command_tail]
+        node.fake = FakeNode(node.node_port, node.el_port)
+        with open(node.dir / "stderr", "wb") as errors:
+            node.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out.write_fd, stderr=errors,
+                                            env={**os.environ, **row.get("env", {})}, start_new_session=True)
+        wait_rpc(node)
+        cl.wait_for(lambda: node.status()["health_reason"] == "ok", 20, "the first health check")
+        cl.wait_for(lambda: until(out.text), 20, "the lines of the child")
+        pids = {x["pid"]: x["name"] for x in node.status()["children"] if x["pid"]}
+        pids[node.process.pid] = None
+        assert node.stop() == 0, "exit code after an ordered stop"
+        text = out.finish()
+        errors = (node.dir / "stderr").read_text()
+        assert errors == "", f"standard error has {errors!r}"
+        return text, pids
 
 
-def check_format(row, run):
-    text, pids = run.result()
+@for_each_row("log_formats")
+def test_format(row, clusters):
+    if row.get("tty") and not has_terminals():
+        pytest.skip("this machine has no pseudo-terminals")
+    text, pids = run_once(clusters, row)
     loglines.check_color(text, row.get("color", False))
     own, _ = loglines.split_node(text, row["style"])
     quiet = row.get("levels", ["info"])[0] not in ("trace", "debug", "info")
@@ -122,19 +122,20 @@ def matches(pattern, value):
     return True
 
 
-def check_node_lines(bin_dir, report):
+def test_op_node_lines(clusters):
     rows = load("log_node")
-    with directory() as path:
-        tail = node_command(pathlib.Path(path), rows)
-        text, _ = run_once(bin_dir, {"args": ["--log.format=json"]}, tail, lambda out: b"the last line" in out)
-        found = [x for x in map(json.loads, text.splitlines()) if x.get("role") in ("op-node", "mine")]
-        for row in rows:
-            report.run("log_node", row["row"], check_node_json, row, found)
-        written = sum(len(row["written"].split("\n")) for row in rows) + 1
-        report.run("log_node", "blank lines say nothing in JSON", equal, len(found), written)
-        text, _ = run_once(bin_dir, {"args": ["--log.format=logfmt"]}, tail, lambda out: b"the last line" in out)
-        for row in rows:
-            report.run("log_node", row["row"] + ", logfmt", lambda row=row: has_text(text, row["text"]))
+    tail = node_command(clusters.directory(), rows)
+    text, _ = run_once(clusters, {"args": ["--log.format=json"]}, tail, lambda out: b"the last line" in out)
+    found = [x for x in map(json.loads, text.splitlines()) if x.get("role") in ("op-node", "mine")]
+    for row in rows:
+        with naming("log_node", row):
+            check_node_json(row, found)
+    written = sum(len(row["written"].split("\n")) for row in rows) + 1
+    assert len(found) == written, "blank lines say nothing in JSON"
+    text, _ = run_once(clusters, {"args": ["--log.format=logfmt"]}, tail, lambda out: b"the last line" in out)
+    for row in rows:
+        with naming("log_node", row):
+            has_text(text, row["text"])
 
 
 def equal(got, want):
@@ -150,10 +151,9 @@ def has_text(text, part):
 class Story:
     """Runs one step after the other and checks its rows against the lines that came since it began."""
 
-    def __init__(self, c, styles, report):
+    def __init__(self, c, styles):
         self.c = c
         self.styles = styles
-        self.report = report
         self.rows = load("log_messages")
         self.cast = {"all": c.nodes, "first": c.nodes[:1]}
         self.offsets = {n: 0 for n in c.nodes}
@@ -192,11 +192,10 @@ class Story:
         act()
         rows = [row for row in self.rows if row["step"] == name]
         assert rows, f"no rows of step {name}"
-        deadline = time.monotonic() + STEP_TIMEOUT_S
-        while not self.is_told(rows) and time.monotonic() < deadline:
-            time.sleep(0.1)
+        wait_true(lambda: self.is_told(rows), STEP_TIMEOUT_S)
         for row in rows:
-            self.report.run("log_messages", row["row"], self.check, row)
+            with naming("log_messages", row):
+                self.check(row)
 
 
 def tell(c, story):
@@ -251,34 +250,12 @@ def check_whole(node, style):
     assert len(from_node) > 3, f"op-node's lines: {from_node}"
 
 
-def check_cluster(bin_dir, report):
-    with directory() as path:
-        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=5_000,
-                       flags=["--failover.min-deadline=2300ms"])  # a busy machine must not move leadership
+def test_messages(clusters):
+    with clusters.unstarted(block_time_ms=500, payload_bytes=5_000) as c:
         styles = dict(zip(c.nodes, ("json", "logfmt", "terminal")))
-        try:
-            for n in c.nodes:
-                n.start(bootstrap=n.index == 0, extra=[f"--log.format={styles[n]}",
-                                                       f"--healthcheck.unsafe-interval={UNSAFE_INTERVALS_S[n.index]}"])
-            tell(c, Story(c, styles, report))
-            for n in c.nodes:
-                report.run("log_messages", f"8 the whole log as {styles[n]}", check_whole, n, styles[n])
-            report.run("log_messages", "no finding of a sanitizer", loglines.check_clean, c.nodes)
-        finally:
-            c.destroy()
-
-
-def check_all(bin_dir, report):
-    for part in (check_cluster, check_node_lines):
-        started = time.monotonic()
-        part(bin_dir, report)
-        print(f"logs: {part.__name__} in {time.monotonic() - started:.1f} s", flush=True)
-    started = time.monotonic()
-    rows = load("log_formats")
-    if not has_terminals():
-        rows = [row for row in rows if not row.get("tty")]
-        print("logs: there are no pseudo-terminals here: the rows of output on a terminal are skipped", flush=True)
-    with concurrent.futures.ThreadPoolExecutor(4) as pool:  # they mostly wait
-        for row, run in [(row, pool.submit(run_once, bin_dir, row)) for row in rows]:
-            report.run("log_formats", row["row"], check_format, row, run)
-    print(f"log_formats: {len(rows)} rows in {time.monotonic() - started:.1f} s", flush=True)
+        for n in c.nodes:
+            n.start(bootstrap=n.index == 0, extra=[f"--log.format={styles[n]}",
+                                                   f"--healthcheck.unsafe-interval={UNSAFE_INTERVALS_S[n.index]}"])
+        tell(c, Story(c, styles))
+        for n in c.nodes:
+            check_whole(n, styles[n])

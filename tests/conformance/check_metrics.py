@@ -1,22 +1,21 @@
 """Section 7: every metric's name, type, labels and buckets, and its value after things have happened; the table in
-docs/reference/metrics.md; and the format itself, strictly and by promtool where there is one."""
+docs/reference/metrics.md; and the format itself, strictly and by promtool."""
 import http.client
 import os
 import pathlib
 import re
-import shutil
 import subprocess
-import time
+
+import pytest
 
 import exposition
-import loglines
-from fixtures import ROOT, cl, directory
-from report import load
+from fixtures import ROOT, cl
+from report import for_each_row, load
+
+pytestmark = pytest.mark.sanitizers
 
 DOC = ROOT / "docs/reference/metrics.md"
 DOC_ROW = re.compile(r"\| `(\w+)` \| (\w+) \| ([\w, ]*) \| (upstream|Base|Go client|ours) \| (.+) \|")
-# As installed, or as tests/monitoring/get-promtool brings it.
-PROMTOOL = shutil.which("promtool", path=f"{os.environ['PATH']}:{ROOT / 'build/tools'}")
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
 
@@ -68,7 +67,33 @@ def provoke(c):
         cl.wait_for(lambda n=n: n.status()["health_reason"] == "ok", 20, f"{n.name} to be healthy")
 
 
-def check_row(row, nodes):
+@pytest.fixture(scope="module")
+def cluster(shared_clusters):
+    with shared_clusters.unstarted(block_time_ms=500, payload_bytes=10_000) as c:
+        for n, port in zip(c.nodes, cl.free_ports(3)):
+            n.metrics_port = port
+            n.start(bootstrap=n.index == 0, extra=["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={port}"])
+        c.form()
+        c.wait_sequencer(30)
+        c.wait_blocks(3, 30)
+        provoke(c)
+        yield c
+
+
+@pytest.fixture(scope="module")
+def texts(cluster):
+    """The second scrape of each node."""
+    return [get(n.metrics_port)[2] for n in cluster.nodes for _ in range(2)][1::2]
+
+
+@pytest.fixture(scope="module")
+def nodes(texts):
+    """The parser is strict, so this also checks the format."""
+    return [exposition.parse(text) for text in texts]
+
+
+@for_each_row("metrics")
+def test_metric(row, nodes):
     """nodes: the families of each node."""
     for families in nodes:
         assert row["name"] in families, f"{row['name']} is not there"
@@ -105,7 +130,7 @@ def read_doc():
     return {m[1]: (m[2], sorted(x for x in m[3].split(", ") if x)) for m in table}
 
 
-def check_doc(nodes):
+def test_doc(nodes):
     table = read_doc()
     live = set().union(*nodes)
     assert set(table) == live, f"only in the table: {sorted(set(table) - live)}; only live: {sorted(live - set(table))}"
@@ -117,26 +142,27 @@ def check_doc(nodes):
         assert not any(f.series for f in families) or seen == set(labels), f"{name} has no labels {set(labels) - seen}"
 
 
-def check_promtool(texts):
+def test_promtool(texts, prometheus_program):
     """It may only dislike what the Go op-conductor's names are like."""
     names = {row["name"] for row in load("metrics") if row["row"].startswith("7 ")}
     for text in texts:
-        out = subprocess.run([PROMTOOL, "check", "metrics"], input=text, text=True, capture_output=True,
-                             timeout=30, check=False)
+        out = subprocess.run([prometheus_program("promtool"), "check", "metrics"], input=text, text=True,
+                             capture_output=True, timeout=30, check=False)
         complaints = [x for x in (out.stdout + out.stderr).splitlines() if x and x.split()[0] not in names]
         assert out.returncode in (0, 3) and not complaints, f"exit code {out.returncode}: {complaints or out.stderr}"
 
 
-def check_paths(port):
+def test_paths(cluster):
+    port = cluster.nodes[0].metrics_port
     for path in ("/metrics", "/", "/anything?x=1"):
         status, kind, text = get(port, path)
         assert status == 200 and kind == CONTENT_TYPE, f"{path}: {status} {kind}"
         assert "op_conductor_up" in exposition.parse(text), f"{path}: no metrics"
 
 
-
-def check_group(node, families):
+def test_group(cluster, nodes):
     """process_* are sums over op-conductor and its workers, and not op-node."""
+    node, families = cluster.nodes[0], nodes[0]
     pids = [node.process.pid, *(x["pid"] for x in node.status()["children"] if x["name"] != "op-node")]
     page = os.sysconf("SC_PAGESIZE")
     stat = [pathlib.Path(f"/proc/{p}/stat").read_text().rsplit(")", 1)[1].split() for p in pids]
@@ -152,8 +178,10 @@ def near(what, got, want, part):
     assert abs(got - want) <= part * want, f"{what}: {got}, want about {want}"
 
 
-def check_growth(before, port):
+def test_growth(cluster, nodes):
     """No counter shrinks between two scrapes with no restart in between, and the start time stays."""
+    before, port = nodes[0], cluster.nodes[0].metrics_port
+
     def loops(families):
         return families["op_conductor_loop_execution_time"].value()
 
@@ -167,7 +195,7 @@ def check_growth(before, port):
     assert before[name].value() == after[name].value(), f"{name} jumps"
 
 
-def check_durations(nodes):
+def test_durations(nodes):
     """What is measured takes time: a sum of zero would mean that two stamps are one."""
     for name in ("op_conductor_fsm_apply_duration_seconds", "op_conductor_raft_log_store_duration_seconds",
                  "op_conductor_commit_stage_duration_seconds"):
@@ -176,8 +204,10 @@ def check_durations(nodes):
                 assert count == 0 or families[name].sums[key] > 0, f"{name}{dict(key)}: {count} times nothing"
 
 
-def check_cpu_survives(node, port):
+def test_cpu_survives(cluster):
     """A worker that is replaced takes its CPU time out of /proc, not out of the sum."""
+    node, port = cluster.nodes[2], cluster.nodes[2].metrics_port
+
     def cpu():
         return exposition.parse(get(port)[2])["process_cpu_seconds_total"].value()
 
@@ -186,41 +216,3 @@ def check_cpu_survives(node, port):
     cl.wait_for(lambda: node.child_pid("healthd") not in (0, old), 20, "healthd to be restarted")
     after = cpu()
     assert after >= before, f"process_cpu_seconds_total fell from {before} to {after}"
-
-
-def check_all(bin_dir, report):
-    started = time.monotonic()
-    with directory() as path:
-        # The transfers are counted exactly, so a busy machine must not cause one.
-        c = cl.Cluster(path, nodes=3, bin_dir=bin_dir, block_time_ms=500, payload_bytes=10_000,
-                       flags=["--failover.min-deadline=2300ms"])
-        ports = dict(zip(c.nodes, cl.free_ports(3)))
-        try:
-            for n in c.nodes:
-                n.start(bootstrap=n.index == 0,
-                        extra=["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={ports[n]}"])
-            c.form()
-            c.wait_sequencer(30)
-            c.wait_blocks(3, 30)
-            provoke(c)
-            texts = [get(ports[n])[2] for n in c.nodes for _ in range(2)][1::2]
-            nodes = []
-            for n, text in zip(c.nodes, texts):
-                report.run("metrics", f"format on {n.name}", lambda text=text: nodes.append(exposition.parse(text)))
-            nodes = [exposition.parse(text) for text in texts]
-            for row in load("metrics"):
-                report.run("metrics", row["row"], check_row, row, nodes)
-            report.run("metrics", "docs/reference/metrics.md is the list of all", check_doc, nodes)
-            report.run("metrics", "every path answers", check_paths, ports[c.nodes[0]])
-            report.run("metrics", "process_* of the group", check_group, c.nodes[0], nodes[0])
-            report.run("metrics", "durations", check_durations, nodes)
-            report.run("metrics", "counters grow", check_growth, nodes[0], ports[c.nodes[0]])
-            report.run("metrics", "CPU time survives a worker", check_cpu_survives, c.nodes[2], ports[c.nodes[2]])
-            report.run("metrics", "no finding of a sanitizer", loglines.check_clean, c.nodes)
-            if PROMTOOL:
-                report.run("metrics", "promtool check metrics", check_promtool, texts)
-            else:
-                print("metrics: there is no promtool (tests/monitoring/get-promtool): its check is skipped", flush=True)
-        finally:
-            c.destroy()
-    print(f"metrics: {report.counts.get('metrics', 0)} rows in {time.monotonic() - started:.1f} s", flush=True)

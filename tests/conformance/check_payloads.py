@@ -8,9 +8,11 @@ import copy
 import json
 import os
 
+import pytest
+
 import wire
 from fixtures import ROOT, lone_conductor, quiet_cluster, take_blocks, wait_true
-from report import match
+from report import for_each_row, match
 
 VECTORS = {v["name"]: v for v in json.loads((ROOT / "tests/unit/shared/payload/vectors/envelopes.json").read_text())}
 # A commit must not fail because the machine is busy with something else.
@@ -61,12 +63,13 @@ def post_ssz(node, body, method="POST", headers=None):
 
 # ---- vectors, as they are ----
 
-def check_vector(row, bin_dir):
+@for_each_row("vectors")
+def test_vector(row, clusters):
     vector = VECTORS[row["vector"]]
     envelope, ssz = vector["envelope"], ssz_of(vector)
     without_root = len(ssz) - (0 if "parentBeaconBlockRoot" in envelope else ROOT_BYTES)
     assert without_root == row["ssz_bytes"], f"the vector has {without_root} bytes of SSZ"
-    with lone_conductor(bin_dir, PATIENT) as node:
+    with lone_conductor(clusters, PATIENT) as node:
         take_blocks([node])
         assert latest(node) is None, "a new cluster has a payload"
         if row["by"] == "json":
@@ -117,6 +120,13 @@ class Chain:
         return canonical(latest(self.leader))
 
 
+@pytest.fixture(scope="module")
+def chain(shared_clusters):
+    with quiet_cluster(shared_clusters, extra=PATIENT) as cluster:
+        take_blocks(cluster.nodes)
+        yield Chain(cluster)
+
+
 def apply_changes(envelope, row):
     payload = envelope["executionPayload"]
     for name, value in row.get("set", {}).items():
@@ -131,7 +141,8 @@ def apply_changes(envelope, row):
         payload["transactions"] = ["0x7e01", *("0x" + os.urandom(n).hex() for n in row["transaction_bytes"])]
 
 
-def check_envelope(row, chain):
+@for_each_row("envelopes")
+def test_envelope(row, chain):
     envelope, _ = chain.next(row.get("vector", "jovian"))
     apply_changes(envelope, row)
     for change, by in row.get("shift_number", {}).items():
@@ -162,7 +173,8 @@ def check_envelope(row, chain):
         expect_head(chain.leader, expected)
 
 
-def check_ssz(row, chain):
+@for_each_row("ssz")
+def test_ssz(row, chain):
     envelope, ssz = chain.next(row.get("vector", "jovian"))
     for offset, digits in row.get("patch", []):
         piece = bytes.fromhex(digits)
@@ -187,12 +199,13 @@ def check_ssz(row, chain):
 
 # ---- what op-node gets ----
 
-def check_posted(row, bin_dir):
+@for_each_row("posted")
+def test_posted(row, clusters):
     """A leader whose op-node lacks the head posts it the payload, with everything that was in it."""
     number = 1
     envelope = copy.deepcopy(VECTORS[row["vector"]]["envelope"])
     envelope["executionPayload"].update(blockNumber=hex(number), parentHash="0x" + "11" * 32, **row.get("set", {}))
-    with lone_conductor(bin_dir, PATIENT) as node:
+    with lone_conductor(clusters, PATIENT) as node:
         take_blocks([node])
         match({"jsonrpc": "2.0", "id": 1, "result": None}, commit(node, envelope))
         node.fake.active = False
@@ -201,13 +214,3 @@ def check_posted(row, bin_dir):
         posts = lambda: [json.loads(p) for m, p in node.fake.asked if m == "admin_postUnsafePayload"]  # noqa: E731
         assert wait_true(posts, 10), f"nothing was posted; it asked for {sorted({m for m, _ in node.fake.asked})}"
         match([canonical(envelope)], canonical(posts()[0]), "params of admin_postUnsafePayload")
-
-
-def check_all(bin_dir, report):
-    report.run_file("vectors", check_vector, bin_dir, together=3)
-    report.run_file("posted", check_posted, bin_dir, together=3)
-    with quiet_cluster(bin_dir, extra=PATIENT) as cluster:
-        take_blocks(cluster.nodes)
-        chain = Chain(cluster)
-        report.run_file("envelopes", check_envelope, chain)
-        report.run_file("ssz", check_ssz, chain)

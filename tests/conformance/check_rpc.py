@@ -3,9 +3,17 @@ import gzip
 import json
 import re
 
+import pytest
+
 import wire
 from fixtures import quiet_cluster, wait_true
-from report import match
+from report import for_each_row, match
+
+
+@pytest.fixture(scope="module")
+def cluster(shared_clusters):
+    with quiet_cluster(shared_clusters) as c:
+        yield c
 
 
 def node_of(row, cluster):
@@ -35,7 +43,8 @@ def check_response(row, response):
         assert re.search(row["answer_matches"], text), f"want a body like {row['answer_matches']!r}, got {text!r}"
 
 
-def check_http(row, cluster):
+@for_each_row("http")
+def test_http(row, cluster):
     body = row.get("body", "").encode()
     if row.get("pad"):
         body = b" " * (row["pad"] - len(body)) + body
@@ -55,7 +64,8 @@ def check_http(row, cluster):
             assert c.is_closed(), "the connection stays open"
 
 
-def check_message(row, cluster):
+@for_each_row("messages")
+def test_message(row, cluster):
     node = node_of(row, cluster)
     if row.get("repeat"):
         response = wire.post(node.rpc_port, "[" + ",".join([row["one"]] * row["repeat"]) + "]")
@@ -67,11 +77,13 @@ def check_message(row, cluster):
     check_response(row, wire.post(node.rpc_port, row["send"]))
 
 
-def check_call(row, cluster):
+@for_each_row("namespaces")
+def test_call(row, cluster):
     match(row["answer"], wire.call(node_of(row, cluster).rpc_port, row["method"], *row["params"]))
 
 
-def check_proxy(row, cluster):
+@for_each_row("proxy")
+def test_proxy(row, cluster):
     node = node_of(row, cluster)
     method, fake = row["method"], node.fake
     if row.get("override"):
@@ -96,11 +108,3 @@ def check_proxy(row, cluster):
         fake.answers.pop(method, None)
         if row.get("override"):
             wire.call(node.rpc_port, "conductor_overrideLeader", False)
-
-
-def check_all(bin_dir, report):
-    with quiet_cluster(bin_dir) as cluster:
-        report.run_file("http", check_http, cluster)
-        report.run_file("messages", check_message, cluster)
-        report.run_file("namespaces", check_call, cluster)
-        report.run_file("proxy", check_proxy, cluster)

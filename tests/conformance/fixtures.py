@@ -2,10 +2,8 @@
 import contextlib
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
-import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -58,26 +56,6 @@ class QuietCluster(cl.Cluster):
                 n.fake.close()
 
 
-def check_logs(cluster):
-    """A sanitizer's report is a failure, whatever else went well."""
-    for n in cluster.nodes:
-        text = n.log_text()
-        for mark in ("AddressSanitizer", "LeakSanitizer", "runtime error:"):
-            assert mark not in text, f"{n.name}: {mark} in its log:\n{text[text.index(mark):][:1500]}"
-
-
-@contextlib.contextmanager
-def directory():
-    """A directory that goes when all was well, or is named when not."""
-    path = tempfile.mkdtemp(prefix="op-conductor-conformance-")
-    try:
-        yield path
-    except BaseException:
-        print(f"the data and logs are kept in {path}")
-        raise
-    shutil.rmtree(path, ignore_errors=True)
-
-
 def wait_rpc(node, timeout=20):
     """Until its RPC answers; a conductor that exits instead is an error with its log."""
 
@@ -90,41 +68,31 @@ def wait_rpc(node, timeout=20):
 
 
 @contextlib.contextmanager
-def quiet_cluster(bin_dir, nodes=3, extra=("--paused",)):
+def quiet_cluster(clusters, nodes=3, extra=("--paused",)):
     """A formed cluster, all paused, with three voters and no block yet."""
-    with directory() as path:
-        c = QuietCluster(path, bin_dir, nodes)
-        try:
-            for n in c.nodes:
-                n.start(bootstrap=n.index == 0, extra=extra)
-            first = c.nodes[0]
-            wait_rpc(first)
-            cl.wait_for(lambda: cl.answers(first, "conductor_leader"), 20, f"{first.name} to lead")
-            for n in c.nodes[1:]:
-                wait_rpc(n)
-                first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
-            yield c
-            check_logs(c)
-        finally:
-            c.destroy()
+    with clusters.unstarted(QuietCluster, nodes=nodes) as c:
+        for n in c.nodes:
+            n.start(bootstrap=n.index == 0, extra=extra)
+        first = c.nodes[0]
+        wait_rpc(first)
+        cl.wait_for(lambda: cl.answers(first, "conductor_leader"), 20, f"{first.name} to lead")
+        for n in c.nodes[1:]:
+            wait_rpc(n)
+            first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
+        yield c
 
 
 @contextlib.contextmanager
-def lone_conductor(bin_dir, extra=(), bootstrap=True, leads=True, prepare=None, env=None):
+def lone_conductor(clusters, extra=(), bootstrap=True, leads=True, prepare=None, env=None):
     """One conductor with an op-node that only answers."""
-    with directory() as path:
-        c = QuietCluster(path, bin_dir, 1)
+    with clusters.unstarted(QuietCluster, nodes=1) as c:
         node = c.nodes[0]
         node.prepare, node.env = prepare, env or {}
-        try:
-            node.start(bootstrap=bootstrap, extra=extra)
-            wait_rpc(node)
-            if leads:
-                cl.wait_for(lambda: cl.answers(node, "conductor_leader"), 20, "it to lead")
-            yield node
-            check_logs(c)
-        finally:
-            c.destroy()
+        node.start(bootstrap=bootstrap, extra=extra)
+        wait_rpc(node)
+        if leads:
+            cl.wait_for(lambda: cl.answers(node, "conductor_leader"), 20, "it to lead")
+        yield node
 
 
 def take_blocks(nodes):
@@ -146,8 +114,7 @@ def take_blocks(nodes):
 
 
 def wait_true(look, timeout=10):
-    """Polls look() until it is true; its last value."""
-    deadline = time.monotonic() + timeout
-    while not (value := look()) and time.monotonic() < deadline:
-        time.sleep(0.02)
-    return value
+    """Waits until look() is true, and returns its last value for the caller to assert on."""
+    with contextlib.suppress(TimeoutError):
+        return cl.wait_for(look, timeout, "a condition")
+    return look()

@@ -80,13 +80,6 @@ def split_node(text, style):
     return own, node
 
 
-def check_clean(nodes):
-    """No sanitizer has found anything."""
-    for node in nodes:
-        for mark in ("AddressSanitizer", "LeakSanitizer", "runtime error:", "UndefinedBehavior"):
-            assert mark not in node.log_text(), f"{mark} in the log of {node.name}"
-
-
 def check_color(text, wanted):
     """Every line is coloured by its level, on the level and on each key; or none is."""
     for line in text.splitlines():

@@ -1,10 +1,10 @@
-"""Rows of case files: loaded, run one by one, and every failing one named."""
-import concurrent.futures
+"""The rows of the files in cases/, and the patterns with which they describe an answer."""
+import contextlib
 import json
 import pathlib
-import subprocess
-import time
-import traceback
+import re
+
+import pytest
 
 CASES = pathlib.Path(__file__).resolve().parent / "cases"
 
@@ -14,44 +14,30 @@ def load(file):
     return json.loads((CASES / f"{file}.json").read_text())
 
 
-class Report:
-    """Counts rows and remembers what failed. A row that fails does not stop the others."""
+def as_id(text):
+    """Makes a row's name a part of a test's name that needs no quotes in a shell."""
+    return re.sub(r"[^A-Za-z0-9.-]+", "_", text).strip("_")
 
-    def __init__(self, only=""):
-        self.only = only
-        self.counts = {}
-        self.failures = []
 
-    def run(self, file, name, check, *args):
-        """One row: check(*args) raises when it is not as the row says."""
-        if self.only and self.only not in f"{file}: {name}":
-            return
-        self.counts[file] = self.counts.get(file, 0) + 1
-        try:
-            check(*args)
-        except AssertionError as e:
-            self.fail(file, name, str(e))
-        except (OSError, ValueError, KeyError, IndexError, TypeError, RuntimeError, subprocess.SubprocessError) as e:
-            where = traceback.extract_tb(e.__traceback__)[-1]
-            self.fail(file, name, f"{type(e).__name__}: {e} ({pathlib.Path(where.filename).name}:{where.lineno})")
+def for_each_row(file):
+    """Runs a test once for each row of a file. A row is an object with its own name in "row"."""
+    return pytest.mark.parametrize("row", load(file), ids=lambda row: as_id(row["row"]))
 
-    def run_file(self, file, check, *args, together=1):
-        """All rows of a case file; a row is an object with its own name in "row". Rows that wait more than they
-        work may run several together."""
-        started = time.monotonic()
-        with concurrent.futures.ThreadPoolExecutor(together) as pool:
-            list(pool.map(lambda row: self.run(file, row["row"], check, row, *args), load(file)))
-        print(f"{file}: {self.counts.get(file, 0)} rows in {time.monotonic() - started:.1f} s", flush=True)
 
-    def fail(self, file, name, text):
-        self.failures.append((file, name))
-        print(f"FAILED cases/{file}.json, row \"{name}\":\n    " + text.replace("\n", "\n    "), flush=True)
+@contextlib.contextmanager
+def naming(file, row):
+    """Rows that build on each other are one test. This names the row that has failed."""
+    try:
+        yield
+    except BaseException as error:
+        error.add_note(f'This is the row "{row["row"]}" of cases/{file}.json.')
+        raise
 
-    def finish(self):
-        """Prints the sum; the exit code of the run."""
-        total = sum(self.counts.values())
-        print(f"{total} rows, {len(self.failures)} failed")
-        return 1 if self.failures or not total else 0
+
+def check_in_order(file, check, *args):
+    for row in load(file):
+        with naming(file, row):
+            check(row, *args)
 
 
 # ---- what an answer must look like ----

@@ -2,6 +2,8 @@
 import json
 import socket
 
+import cluster as cl
+
 
 class Response:
     def __init__(self, status, headers, body):
@@ -107,7 +109,7 @@ def post(port, body, path="/", headers=None, timeout=10.0):
 
 
 def call(port, method, *params):
-    """One JSON-RPC call: its whole answer as an object. HTTP errors raise. A conductor answers within 25 s."""
-    response = post(port, json.dumps({"id": 1, "jsonrpc": "2.0", "method": method, "params": list(params)}), timeout=30)
-    assert response.status == 200, f"{method}: HTTP status {response.status}: {response.body[:200]!r}"
-    return response.json()
+    """One JSON-RPC call: its whole answer as an object. HTTP errors raise."""
+    status, answer = cl.rpc_response(port, method, *params, timeout=cl.ANSWER_TIMEOUT_S)
+    assert status == 200, f"{method}: HTTP status {status}: {answer}"
+    return answer

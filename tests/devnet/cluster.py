@@ -37,11 +37,6 @@ JOURNAL_CHECK = ROOT / "tests/op_node_simulator/journal-check"
 LONG_JOURNALS_BYTES = 4 << 20
 L1_RETURN_MARK = 2**64 - 1  # in the file of op-node-sim's L1 (tests/op_node_simulator/l1.c)
 
-# Linux shares the processors between sessions, and each node has its own. If all parallel tests stayed in ctest's session,
-# they would together get the share of one node, and react seconds late. tests/run sets this variable and forwards Ctrl-C.
-if os.environ.pop("OC_OWN_SESSION", None) and os.getpgrp() != os.getpid():
-    os.setsid()
-
 
 class RpcError(Exception):
     """The server answered with a JSON-RPC error."""
@@ -65,14 +60,19 @@ def make_jwt(secret):
     return (text + b"." + encode(hmac.new(secret, text, "sha256").digest())).decode()
 
 
-def rpc(port, method, *params, timeout=5.0, host="127.0.0.1", secret=None):
-    """One JSON-RPC call, with a token if there is a secret. Raises RpcError, or OSError when there is no answer."""
+def rpc_response(port, method, *params, timeout=5.0, host="127.0.0.1", secret=None):
+    """Returns the HTTP status and the whole response of a JSON-RPC call. Raises OSError if that is not JSON."""
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)})
-    text = plain_http.post_json(host, port, body.encode(), timeout, make_jwt(secret) if secret else None)
+    status, text = plain_http.post_json(host, port, body.encode(), timeout, make_jwt(secret) if secret else None)
     try:
-        answer = json.loads(text)
+        return status, json.loads(text)
     except ValueError as e:
         raise OSError(f"{method}: not JSON: {text[:80]!r}") from e
+
+
+def rpc(port, method, *params, timeout=5.0, host="127.0.0.1", secret=None):
+    """One JSON-RPC call, with a token if there is a secret. Raises RpcError, or OSError when there is no answer."""
+    _, answer = rpc_response(port, method, *params, timeout=timeout, host=host, secret=secret)
     if "error" in answer:
         raise RpcError(answer["error"])
     return answer["result"]
@@ -231,7 +231,7 @@ class Node:
             f"--node.rpc=http://{self.host}:{self.node_port}", f"--execution.rpc=http://{self.host}:{self.el_port}",
             f"--rpc.addr={self.host}", f"--rpc.port={self.rpc_port}",
             "--healthcheck.interval=1", "--healthcheck.unsafe-interval=10", "--healthcheck.min-peer-count=1",
-            *(["--raft.bootstrap"] if bootstrap else []), *c.flags, *extra,
+            *(["--raft.bootstrap"] if bootstrap else []), *c.timing, *c.flags, *extra,
             "--", str(SIMULATOR or c.bin_dir / "op-node-sim"),
             f"--rpc.addr={self.host}", f"--rpc.port={self.node_port}", f"--el.port={self.el_port}", f"--data-dir={self.dir / 'node'}",
             f"--journal={self.journal}", f"--name={self.name}", f"--genesis-time={c.genesis_time}",
@@ -374,6 +374,7 @@ class Node:
 
 
 class Cluster:
+    timing = ()  # flags for all conductors, which any other flag overrides: see clusters.py
     secret = None  # of the RPC: see use_tokens
     l1_rpc = False  # conductors that start from now on get --l1.rpc
     engine_rpc = False  # see use_engine_api

@@ -1,15 +1,17 @@
-#!/usr/bin/env python3
-"""The relay and its clients: clients.py BIN_DIR [CASE…]"""
+"""The relay and its clients."""
 import pathlib
 import re
 import select
 import socket
 import time
 
-from lone_node import KIB, MIB, run, ws
+import pytest
+
+from lone_node import KIB, MIB, ws
 
 
-def handshakes(t):
+@pytest.mark.sanitizers
+def test_handshakes(t):
     t.start(flags=["--websocket.server-addr="])  # all addresses
     t.connect(host="127.0.0.2").ping()
     for status, line, headers in [
@@ -28,7 +30,9 @@ def handshakes(t):
         assert status == 101 or "Connection: close" in head
 
 
-def coming_and_going(t):
+@pytest.mark.smoke
+@pytest.mark.sanitizers
+def test_coming_and_going(t):
     source = t.start_with_source()
     source.send(b"before anybody came")
     t.wait(forwarded=1)
@@ -57,7 +61,8 @@ def coming_and_going(t):
         client.expect_close(1001)
 
 
-def slow_client(t):
+@pytest.mark.sanitizers
+def test_slow_client(t):
     """It stays below the limit of bytes, so its time runs out."""
     source = t.start_with_source()
     slow, fast = t.connect(), t.connect()
@@ -71,7 +76,7 @@ def slow_client(t):
     slow.close()
 
 
-def memory(t):
+def test_memory(t):
     """A hundred clients never read. They share one copy, and go when it is too large."""
     source = t.start_with_source()
     status = pathlib.Path(f"/proc/{t.node.child_pid('relay')}/status")
@@ -88,7 +93,7 @@ def memory(t):
     assert peak_bytes() - before < 45 * MIB, f"it grew from {before} to {peak_bytes()} bytes"
 
 
-def too_many(t):
+def test_too_many(t):
     """Newcomers displace neither the clients nor the source, and do not fill the log."""
     t.node.enter = ["prlimit", "--nofile=200"]
     source = t.start_with_source()
@@ -104,7 +109,7 @@ def too_many(t):
     del mute
 
 
-def ping_flood(t):
+def test_ping_flood(t):
     """It gets a few kilobytes of the relay's attention a second."""
     t.start()
     client = t.connect()
@@ -113,7 +118,8 @@ def ping_flood(t):
     assert len(client.sock.recv(MIB)) // len(ws.frame(b"", ws.PONG)) < 7000
 
 
-def silence(t):
+@pytest.mark.sanitizers
+def test_silence(t):
     """For two minutes, nobody sends a message. Who answers pings stays, and who does not is replaced."""
     deaf_source = t.start_with_source()
     silent, deaf = t.connect(), t.connect()
@@ -133,6 +139,3 @@ def silence(t):
     source.send(b"at last")
     silent.expect(b"at last")
     del deaf, deaf_source
-
-
-run(handshakes, coming_and_going, slow_client, memory, too_many, ping_flood, silence)

@@ -2,9 +2,7 @@
 import contextlib
 import http.client
 import pathlib
-import shutil
 import sys
-import tempfile
 import types
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
@@ -61,21 +59,3 @@ class LoneNode:
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.metrics_port, timeout=10)) as conn:
             conn.request("GET", "/metrics")
             return exposition.parse(conn.getresponse().read().decode())[f"op_conductor_{name}"].value(**labels)
-
-
-def run(*cases):
-    """main() of a test file. Each case gets a LoneNode that is not started yet."""
-
-    def play(case, bin_dir):
-        with cl.Cluster(tempfile.mkdtemp(prefix="op-conductor-test-"), nodes=1, bin_dir=bin_dir.resolve(), payload_bytes=1000) as c:
-            c.dir.chmod(0o755)  # the relay may have a user of its own
-            try:
-                case(LoneNode(c))
-                assert not any(c.stop())
-                support.check_logs(c)
-            except Exception:
-                support.show_logs(c)
-                raise
-        shutil.rmtree(c.dir)
-
-    sys.exit(support.run_cases({case.__name__: lambda bin_dir, case=case: play(case, bin_dir) for case in cases}, sys.argv))

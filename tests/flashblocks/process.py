@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""The relay as a part of its conductor: process.py BIN_DIR [CASE…]"""
+"""The relay as a part of its conductor."""
 import contextlib
 import json
 import shutil
@@ -8,10 +7,14 @@ import socket
 import subprocess
 import time
 
-from lone_node import KIB, cl, run, support, ws
+import pytest
+
+from lone_node import KIB, cl, ws
+
+pytestmark = pytest.mark.sanitizers
 
 
-def override(t):
+def test_override(t):
     source, client = t.start_with_source(leads=False), t.connect()
     source.send(b"as follower")
     t.wait(state="standby", discarded=1)
@@ -48,7 +51,8 @@ def override(t):
     t.wait(discarded=3)
 
 
-def without_consensus(t):
+@pytest.mark.production_timing
+def test_without_consensus(t):
     """A leader whose consensus hangs or is dead forwards nothing."""
     source = t.start_with_source(leads=False, flags=["--raft.bootstrap"])
     t.wait(state="forwarding")
@@ -60,9 +64,10 @@ def without_consensus(t):
     t.wait(state="forwarding")
 
 
-def without_majority(t):
+@pytest.mark.production_timing
+def test_without_majority(clusters):
     """A leader that wakes up cannot know whether it still leads. It forwards nothing until a majority answers."""
-    with support.running_cluster(t.cluster.bin_dir, flashblocks=True) as c:
+    with clusters.running(flashblocks=True) as c:
         leader = c.wait_sequencer()
         others = [n for n in c.nodes if n is not leader]
         pid = leader.kill_child("consensus", signal.SIGSTOP)
@@ -78,7 +83,7 @@ def without_majority(t):
         cl.wait_for(lambda: c.wait_sequencer().status()["flashblocks"]["state"] == "forwarding", 20, "flashblocks")
 
 
-def switched_off(t):
+def test_switched_off(t):
     t.start(url="")
     t.wait_log("flashblocks handler disabled, no rollup boost URL configured")
     assert t.relay() is None and "relay" not in t.node.ctl("status")
@@ -87,7 +92,7 @@ def switched_off(t):
         assert "--rollupboost.ws-url" in t.node.ctl(*command, code=1)
 
 
-def dies_alone(t):
+def test_dies_alone(t):
     """Whatever happens to the relay, the other processes go on. Clients wait for the next relay, and none is refused."""
     real = t.cluster.bin_dir / "op-conductor-relay"
     t.cluster.bin_dir = shutil.copytree(real.parent, t.cluster.dir / "bin", ignore=shutil.ignore_patterns(real.name))
@@ -114,7 +119,7 @@ def dies_alone(t):
     assert "it does not answer" in t.node.ctl("events")
 
 
-def what_operators_see(t):
+def test_what_operators_see(t):
     def finding():
         done = subprocess.run([*ctl, "doctor", "--json"], capture_output=True, timeout=30, check=False)
         return next(f"{f['severity']}: {f['text']}" for f in json.loads(done.stdout) if f["check"] == "flashblocks")
@@ -142,6 +147,3 @@ def what_operators_see(t):
     source.close()
     t.wait(state="no_source")
     assert "not connected to ws://" in finding() and t.metric("flashblocks_source_down") == 1
-
-
-run(override, without_consensus, without_majority, switched_off, dies_alone, what_operators_see)

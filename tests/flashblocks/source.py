@@ -1,12 +1,13 @@
-#!/usr/bin/env python3
-"""The relay and the source of its flashblocks: source.py BIN_DIR [CASE…]"""
+"""The relay and the source of its flashblocks."""
 import base64
 import contextlib
 import random
 import ssl
 import time
 
-from lone_node import KIB, MIB, cl, run, ws
+import pytest
+
+from lone_node import KIB, MIB, cl, ws
 import certificates
 
 
@@ -17,7 +18,8 @@ def pass_all_sizes(source, client):
         client.expect(payload)
 
 
-def messages(t):
+@pytest.mark.sanitizers
+def test_messages(t):
     source, client = t.start_with_source(), t.connect()
     pass_all_sizes(source, client)
     source.send("{} €".encode(), ws.BINARY)
@@ -40,7 +42,8 @@ def messages(t):
         t.wait_log(text)
 
 
-def bad_sources(t):
+@pytest.mark.sanitizers
+def test_bad_sources(t):
     """It is absent at the start. Later it accepts and closes at once, or is no WebSocket server."""
     t.start("ws://127.0.0.1:{port}/é")
     t.wait_log("OpConductor started")
@@ -72,7 +75,7 @@ def bad_sources(t):
     client.ping()
 
 
-def tls(t):
+def test_tls(t):
     """With a name, a private authority and a password."""
     ours, foreign = (certificates.Authority(t.cluster.dir / name, name) for name in ("ours", "foreign"))
 
@@ -98,7 +101,7 @@ def tls(t):
     assert "hush" not in t.node.log_text() + str(t.node.status())
 
 
-def proxy(t):
+def test_proxy(t):
     t.listen()
     env = {"HTTP_PROXY": f"http://127.0.0.1:{t.source_port}", "NO_PROXY": "other.invalid,0.0.0.0"}
     t.start("ws://boost.invalid:1112", env=env)
@@ -117,6 +120,3 @@ def proxy(t):
     t.start("ws://boost.invalid", env={"HTTP_PROXY": "http://user:hush@x@127.0.0.1:1"})
     t.wait_log("HTTPS_PROXY is malformed")
     assert "hush" not in t.node.log_text()
-
-
-run(messages, bad_sources, tls, proxy)

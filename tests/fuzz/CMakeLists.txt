@@ -1,9 +1,8 @@
 # Fuzz targets: one for each kind of bytes that come from outside. The preset `fuzz` builds them, the tests of the other
-# presets run them.
+# presets replay their corpus.
 if(NOT OC_FUZZ)
-  add_test(NAME fuzz.all_targets COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 0.5)
-  # Each target gets a fixed time, so other checks must not take the processors meanwhile.
-  set_tests_properties(fuzz.all_targets PROPERTIES LABELS check TIMEOUT 3600 RUN_SERIAL TRUE)
+  add_test(NAME fuzz.corpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --replay)
+  set_tests_properties(fuzz.corpus PROPERTIES LABELS simulators TIMEOUT 3600 COST 200)
   return()
 endif()
 

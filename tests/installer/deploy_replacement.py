@@ -1,22 +1,26 @@
-"""deploy removes a dead voter only if the leader reaches its replacement: deploy_replacement.py BIN_DIR
+"""deploy removes a dead voter only if the leader reaches its replacement.
 
 deploy relies on the order of the leader's errors for that, so this test asks real conductors. Only ssh is replaced."""
 import json
-import pathlib
-import sys
-import tempfile
 from unittest import mock
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "packaging"), str(ROOT / "tests/integration")]
-from deploying import rules, steps  # noqa: E402
-from deploying.hosts import Host  # noqa: E402
-from support import cl  # noqa: E402
+import pytest
+
+from deploying import rules, steps
+from deploying.hosts import Host
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
 def survey(node, address=None):
     return Host(node.name, {"ADDRESS": address or node.consensus_addr},
                 facts={"name": node.name, "storage": "", "status": json.dumps(node.status())})
+
+
+def test_replacement(clusters):
+    with clusters.unstarted(nodes=5) as c:
+        check(c)
 
 
 def check(c):
@@ -52,11 +56,3 @@ def check(c):
         assert cause in said, said
     said = change(new.consensus_addr)
     assert list_members() == {node.name for node in survivors}, said
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, \
-            cl.Cluster(directory, 5, pathlib.Path(sys.argv[1])) as cluster:
-        # A busy machine must not cause an election between two steps.
-        cluster.flags.append("--raft.heartbeat-timeout=2s")
-        check(cluster)

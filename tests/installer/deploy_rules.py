@@ -1,14 +1,15 @@
 """How deploy reads its list, which host it takes next, and when it must not restart one."""
 import json
 import pathlib
-import sys
 import tempfile
 from unittest import mock
 
+import pytest
+
+from deploying import rules, steps
+from deploying.hosts import Failure, Host, read_hosts
+
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
-sys.path.insert(0, str(PACKAGING))
-from deploying import rules, steps  # noqa: E402
-from deploying.hosts import Failure, Host, read_hosts  # noqa: E402
 
 
 def read(text):
@@ -20,7 +21,8 @@ def read(text):
             return str(e)
 
 
-def check_lists():
+@pytest.mark.smoke
+def test_lists():
     hosts = read_hosts(PACKAGING / "archive/cluster.ini")
     assert [host.address for host in hosts] == [f"10.0.0.{n}:50050" for n in (1, 2, 3)]
     a, b = read('\ufeffSET=x=1\r\nRPC_PORT = 1\r\n[a]\r\n ADDRESS=fd00::1\r\nNODE_COMMAND="x \\ \r\n --y"\r\n'
@@ -34,7 +36,7 @@ def check_lists():
         assert words in read(text) and "hidden" not in read(text), (text, read(text))
 
 
-def check_contradictions():
+def test_contradictions():
     for common, own, words in (("", "ROLE=leader", "must be one of"),
                                ("", "ROLE=witness\nNODE_COMMAND=hidden", "runs no op-node"),
                                ("SET=raft.witness=true", "ROLE=standby", "contradicts SET=raft.witness"),
@@ -100,7 +102,8 @@ ORDER = (
 )
 
 
-def check_order():
+@pytest.mark.smoke
+def test_order():
     for reasons, left, first, words in ORDER:
         hosts = cluster(*reasons)
         host = rules.choose_next([host for host in hosts if host.name in left], hosts)
@@ -125,7 +128,7 @@ def check_order():
     assert "Go op-conductor sequences there" in rules.obstacle_to_restart(hosts[1], hosts, True)
 
 
-def check_restart_cases():
+def test_restart_cases():
     """The rolling restart and the rollout guard give the same answers."""
     lines = (PACKAGING.parent / "tests/unit/rpcd/ctl/restart_cases.txt").read_text().splitlines()
     rows, wrong = [line.split() for line in lines if line and not line.startswith("#")], []
@@ -138,7 +141,7 @@ def check_restart_cases():
     assert rows and not wrong, wrong
 
 
-def check_start():
+def test_start():
     healthy = cluster("ready", "ready", "ready")[:2]
     for hosts, words in ((cluster(NEW, NEW, NEW), ""), (cluster("ready", "ready", DEAD), ""),
                          (cluster("ready", "ready", NEW, moved="c"), ""),
@@ -154,12 +157,12 @@ def check_start():
         assert words in obstacle and bool(words) == bool(obstacle), (hosts, obstacle)
 
 
-def check_no_leader():
+def test_no_leader():
     assert "have not formed a cluster. a:" in steps.change_membership(cluster(WAITING, WAITING))
     assert "permanent-quorum-loss" in steps.change_membership(cluster("", WAITING, WAITING))
 
 
-def check_joining():
+def test_joining():
     """Each joiner, the member that it replaces, and whether it will vote."""
     for hosts, expected in (
             (cluster("ready", "ready", WAITING, moved="c"), [("c", "", True)]),
@@ -177,7 +180,7 @@ def check_joining():
         assert found == expected, (found, expected)
 
 
-def check_initial_members():
+def test_initial_members():
     hosts = cluster("ready", WAITING, NEW, members="a")
     assert [rules.first_list(host, hosts) for host in hosts[1:]] == ["a=a:50050,b=b:50050", "a=a:50050,c=c:50050"]
     hosts = cluster(NEW, NEW, declared="b")
@@ -188,7 +191,7 @@ def check_initial_members():
         assert rules.has_stale_list(hosts[0], hosts) == is_stale, listed
 
 
-def check_death_during_survey():
+def test_death_during_survey():
     job = steps.Job(cluster("ready", "ready", "ready"), mock.Mock(), None, 0, False)
     answers = cluster("ready", "ready", "ready")[:2] + 2 * cluster("ready", "ready", DEAD)
     del answers[2:4]  # c dies after a and b have answered.
@@ -201,22 +204,9 @@ def check_death_during_survey():
     assert "no majority without c" in rules.obstacle_to_restart(job.hosts[1], job.hosts, True)
 
 
-def check_lone_leader():
+def test_lone_leader():
     """c was started with --raft.bootstrap by mistake, and leads a cluster of its own."""
     *members, lone = cluster("ready", "ready", "ready", members="ab")
     lone.facts["status"] = json.dumps({"leader": {"id": "c"}, "term": 9, "servers": [{"id": "c"}]})
     assert rules.find_observer([*members, lone]) is rules.find_observer([lone, *members]) is members[0]
     assert rules.find_observer([lone]) is lone
-
-
-if __name__ == "__main__":
-    check_lists()
-    check_contradictions()
-    check_order()
-    check_restart_cases()
-    check_start()
-    check_no_leader()
-    check_joining()
-    check_initial_members()
-    check_death_during_survey()
-    check_lone_leader()

@@ -1,9 +1,9 @@
-"""The installer reads an environment file as the programs do, and writes what they read: env_files.py PRINT_ENV_FILE"""
+"""The installer reads an environment file as the programs do, and writes what they read."""
 import pathlib
 import random
 import subprocess
-import sys
-import tempfile
+
+import pytest
 
 READER = pathlib.Path(__file__).resolve().parents[2] / "packaging/installer/env_file.sh"
 NAMES = ("OP_CONDUCTOR_A", "OP_CONDUCTOR_B")
@@ -50,7 +50,9 @@ def read_as_programs(program, path):
     return bad_line != "0", {name: value for name, value in (entry.split("=", 1) for entry in entries) if name in NAMES}
 
 
-def main(program, path):
+@pytest.mark.sanitizers
+def test_reading_and_writing(build_dir, tmp_path):
+    program, path = build_dir / "tests/print-env-file", tmp_path / "env"
     for before, value, after in ENTRIES:
         path.write_bytes(before.replace("@", NAMES[0]).encode())
         said = shell('read_entry "$1" A; write_entry "$1" A new', path)
@@ -65,8 +67,3 @@ def main(program, path):
             shell('write_entry "$1" A "$2"', path, text.rstrip("\n"))
             assert read_as_programs(program, path) == (False, {**values, NAMES[0]: text.rstrip("\n")}), repr(text)
     assert 40 < good < 80, f"{good} of the examples are good"
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as scratch:
-        main(sys.argv[1], pathlib.Path(scratch, "env"))

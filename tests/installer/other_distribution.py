@@ -6,11 +6,11 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 
+import pytest
+
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "packaging/install-deps"
-SKIPPED = 77
 UBUNTU = 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n'
 LIBRARIES = {"libuv": "libuv1-dev", "libcjson": "libcjson-dev", "raft": "libraft-dev=0.22.1-1"}
 
@@ -61,7 +61,14 @@ class System:
         return (self.dir / "called").exists()
 
 
-def with_dnf(scratch):
+@pytest.fixture
+def scratch(tmp_path):
+    if System(tmp_path, UBUNTU).run("true").returncode != 0:
+        pytest.skip("this test needs namespaces")
+    return tmp_path
+
+
+def test_with_dnf(scratch):
     system = System(scratch, 'ID="rhel"\nVERSION_ID="9.4"\n')
     (system.dir / "installed").write_text("\n".join(LIBRARIES.values()))
     assert system.run(SCRIPT).returncode == 0
@@ -71,7 +78,7 @@ def with_dnf(scratch):
     assert names == ["CMake", "libuv"] and " cmake libuv-devel\n" in said and not system.was_changed, said
 
 
-def with_apt(scratch):
+def test_with_apt(scratch):
     others = [("libuv1-dev", "1.48.0-1"), ("libcjson-dev", "1.7.17-1")]
     system = System(scratch, UBUNTU, [*others, ("libraft-dev", "0.23.0-1"), ("libraft-dev", "0.22.1-1")])
     assert system.lacks("--check")[0] == ["libuv", "cJSON", "raft"] and not system.was_changed
@@ -101,7 +108,7 @@ def with_apt(scratch):
     assert "tar.gz" in system.run(SCRIPT, "--package").stderr
 
 
-def on_debian_without_root(scratch):
+def test_on_debian_without_root(scratch):
     """The README promises that its commands install what they need."""
     system = System(scratch, "ID=debian\nVERSION_ID=12\n", user=1000)
     system.add("dpkg-query", "exit 1")
@@ -112,18 +119,3 @@ def on_debian_without_root(scratch):
     done = system.run(SCRIPT, "--tests")
     assert done.returncode == 1 and "'packaging/install-deps --tests' once as root" in done.stderr, done
     assert not system.was_changed
-
-
-def main(scratch):
-    if System(scratch, UBUNTU).run("true").returncode != 0:
-        print("skipped: this test needs namespaces")
-        return SKIPPED
-    with_dnf(scratch)
-    with_apt(scratch)
-    on_debian_without_root(scratch)
-    return 0
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as directory:
-        sys.exit(main(pathlib.Path(directory)))

@@ -4,12 +4,11 @@ import io
 import json
 import pathlib
 import subprocess
-import sys
+
+from deploying import steps
+from deploying.hosts import Host
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
-sys.path.insert(0, str(PACKAGING))
-from deploying import steps  # noqa: E402
-from deploying.hosts import Host  # noqa: E402
 
 LAST_WORDS = """
 . "$0"
@@ -41,7 +40,7 @@ def deploy_says(halt_kind):
     return output.getvalue()
 
 
-if __name__ == "__main__":
+def test_advice():
     for kind in ("ordered", "paused"):
         for said in (installer_says(kind), installer_says(kind, is_new=False), deploy_says(kind)):
             assert "the chain is halted" in said and "resume" not in said and "unpause" not in said, said

@@ -1,4 +1,4 @@
-"""The installer changes settings on a machine that has op-conductor, but no systemd: settings.py BIN_DIR
+"""The installer changes settings on a machine that has op-conductor, but no systemd.
 
 It runs in namespaces of its own, over copies of /etc, /usr and /var/lib.
 """
@@ -6,22 +6,22 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
-import tempfile
+
+import pytest
+
+import own_namespaces
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ETC = pathlib.Path("/etc/op-conductor")
 FILE, SECRET = ETC / "op-conductor.env", ETC / "jwt.hex"
 STORAGE = pathlib.Path("/var/lib/op-conductor/a")
 KEY = "5ec2e7" * 10 + "abcd"
-SKIPPED = 77
 MOUNT = """
-mount -t tmpfs tmpfs "$0"; mount -t tmpfs tmpfs /run; mount -t tmpfs tmpfs /var/lib; umask 022
+mount -t tmpfs tmpfs "$0"; mount -t tmpfs tmpfs /run; mount -t tmpfs tmpfs /var/lib
 for place in etc usr; do
     mkdir "$0/$place" "$0/$place.work"
     mount -t overlay overlay -o "lowerdir=/$place,upperdir=$0/$place,workdir=$0/$place.work" /$place
 done
-exec "$@"
 """
 
 
@@ -171,23 +171,17 @@ def appended_secrets():
     assert token(KEY) == token(KEY + "1" * 64) == token(f"{KEY}0x{'1' * 64}\n") != token("1" * 64)
 
 
-def main(bin_dir, scratch=None):
-    if scratch is None:
-        with tempfile.TemporaryDirectory() as scratch:
-            enter = ["unshare", "-mn", "sh", "-ec", MOUNT, scratch]
-            if os.geteuid() != 0 or subprocess.run([*enter, "true"], timeout=60).returncode != 0:
-                print("skipped: this test needs root, namespaces and overlayfs")
-                return SKIPPED
-            return subprocess.run([*enter, sys.executable, "-B", __file__, bin_dir, scratch]).returncode
-    pretend_installed(pathlib.Path(bin_dir))
-    keys_stay(pathlib.Path(scratch, "keys"))
+@pytest.mark.skipif(os.geteuid() != 0, reason="this test needs root")
+@pytest.mark.namespaces("mount", "net")
+@pytest.mark.timeout(900)
+def test_settings(bin_dir, tmp_path):
+    assert own_namespaces.is_inside(), "this test would change the machine's own /etc and /usr"
+    subprocess.run(["sh", "-ec", MOUNT, tmp_path], check=True, timeout=60)
+    os.umask(0o022)
+    pretend_installed(bin_dir)
+    keys_stay(tmp_path / "keys")
     mistakes()
-    forms(pathlib.Path(scratch))
-    node_variables(pathlib.Path(scratch, "op-node.env"))
+    forms(tmp_path)
+    node_variables(tmp_path / "op-node.env")
     appended_secrets()
     assert "add-voter a 127.0.0.1:50050" in install("--dry-run", "--join", "127.0.0.1"), "not the advertised address"
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))

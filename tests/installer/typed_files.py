@@ -1,13 +1,13 @@
 """deploy and the installer read comments, quotes and continued lines in the same way."""
 import pathlib
 import subprocess
-import sys
-import tempfile
+
+import pytest
+
+from deploying.hosts import read_env_files, read_hosts
+from deploying.syntax import Failure, find_mistake, join_entry, read_lines, split_entry
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
-sys.path.insert(0, str(PACKAGING))
-from deploying.hosts import read_env_files, read_hosts  # noqa: E402
-from deploying.syntax import Failure, find_mistake, join_entry, read_lines, split_entry  # noqa: E402
 
 READ = """. "$0"; logical_lines file | while read -r _ line; do split_entry "$line"; printf '%s\\n' "$value"; done"""
 VALUES = (
@@ -40,7 +40,12 @@ def read_as_both(path, text):
                                      stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60).stdout
 
 
-def check_lines(path):
+@pytest.fixture
+def path(tmp_path):
+    return tmp_path / "cluster.ini"
+
+
+def test_lines(path):
     for text, value in VALUES:
         for form in (text, join_entry("SET", value)):  # The second is what deploy passes to the installer.
             assert read_as_both(path, form) == (value + "\n", value + "\n"), (form, read_as_both(path, form))
@@ -48,7 +53,7 @@ def check_lines(path):
         assert all(words in said and "hidden" not in said for said in read_as_both(path, text)), text
 
 
-def check_template(path):
+def test_template(path):
     text = (PACKAGING / "archive/cluster.ini").read_text()
     for start in ("ROLE=", "L1_RPC=", "[seq-4]", "ADDRESS="):
         text = text.replace(f"#{start}", start)
@@ -69,7 +74,7 @@ def check_template(path):
             assert ("sequencer key" in str(host.warnings)) == (host.role != "witness")
 
 
-def check_mistakes(path):
+def test_mistakes(path):
     """deploy and the installer give the same cause, and neither expands a value."""
     for value, word in (("$HOME/keys", "shell"), ("<host>", "placeholder"), ("{{ a }}", "placeholder"), ('"a', "quote"),
                         ("\u201ca\u201d", "typographic"), ("a\u2013b", "typographic"), ("a\u00a0", "invisible"),
@@ -94,10 +99,3 @@ def check_mistakes(path):
             raise AssertionError(read_hosts(path))
         except Failure as e:
             assert cause in str(e), e
-
-
-if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as scratch:
-        check_lines(pathlib.Path(scratch, "file"))
-        check_template(pathlib.Path(scratch, "cluster.ini"))
-        check_mistakes(pathlib.Path(scratch, "cluster.ini"))

@@ -78,7 +78,7 @@ def uninstall(reply, typed=None, yes=0, dry=0):
     return done.stdout
 
 
-def main():
+def test_warnings():
     for reply, wanted in ROWS:
         before, after = uninstall(reply).split("REMOVING")
         assert {phrase for phrase in PHRASES if phrase in before} == wanted, f"{reply}\n{before}"
@@ -90,7 +90,3 @@ def main():
         assert "Nothing was changed" in uninstall(voter, typed)
     for said in (uninstall(voter, "yes\n"), uninstall(voter, "no\n", yes=1), uninstall(voter, "no\n", dry=1)):
         assert NO_QUORUM in said and "REMOVING" in said, said
-
-
-if __name__ == "__main__":
-    main()

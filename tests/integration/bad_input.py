@@ -1,15 +1,17 @@
-#!/usr/bin/env python3
 """Wrong flags, ports in use and bad storage: op-conductor must name the mistake and exit with an error. An op-node that
 does not answer is no mistake: op-conductor waits for it and says so."""
 import os
 import pathlib
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
-from support import cl, run_cases
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 GOOD = {
     "consensus.addr": "127.0.0.1", "raft.server.id": "sequencer-1", "healthcheck.interval": "1",
@@ -54,7 +56,8 @@ def expect_error(bin_dir, what, texts, **changes):
     print(f"{what}: exit code {code}, says {texts}", flush=True)
 
 
-def flags(bin_dir):
+@pytest.mark.smoke
+def test_flags(bin_dir):
     expect_error(bin_dir, "an unknown flag", ["-nonsense"], positional=["--nonsense=1"])
     expect_error(bin_dir, "a missing flag", ["node.rpc", "required"], node__rpc=None)
     expect_error(bin_dir, "a bad number", ["consensus.port", "x50"], consensus__port="x50")
@@ -67,7 +70,7 @@ def flags(bin_dir):
                  positional=["--", "op-node", "--sequencer.stopped=false"])
 
 
-def ports(bin_dir):
+def test_ports(bin_dir):
     for flag in ("rpc.port", "consensus.port"):
         with socket.socket() as taken:
             taken.bind(("127.0.0.1", 0))
@@ -76,7 +79,7 @@ def ports(bin_dir):
             expect_error(bin_dir, f"{flag} in use", [port, "in use"], **{flag.replace(".", "__"): port})
 
 
-def storage(bin_dir):
+def test_storage(bin_dir):
     with tempfile.TemporaryDirectory() as directory:
         file = pathlib.Path(directory) / "file"
         file.write_text("x")
@@ -96,7 +99,7 @@ def storage(bin_dir):
         expect_error(bin_dir, "unwritable storage", ["/proc/op-conductor"], directory="/proc/op-conductor")
 
 
-def unreachable_op_node(bin_dir):
+def test_unreachable_op_node(bin_dir):
     with tempfile.TemporaryDirectory() as directory:
         start = Start(bin_dir, directory, raft__bootstrap="true")
         try:
@@ -120,8 +123,3 @@ def try_health(port):
         return cl.rpc(port, "health_status", timeout=1.0)
     except (OSError, cl.RpcError):
         return None
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"flags": flags, "ports": ports, "storage": storage,
-                        "unreachable_op_node": unreachable_op_node}, sys.argv))

@@ -1,21 +1,21 @@
-#!/usr/bin/env python3
 """conductorctl as an operator uses it: forms a cluster, shows it, asks before it does harm, and returns the right exit
 codes."""
 import contextlib
 import json
 import os
-import pathlib
 import pty
 import select
 import shutil
 import socket
 import stat
 import subprocess
-import sys
-import tempfile
 import time
 
-from support import LONG_ELECTION_TIMEOUT, USUAL_DEADLINE, check_logs, cl, run_cases, show_logs
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 NOBODY = 65534
 
@@ -261,7 +261,7 @@ def guarding(c):
         assert answer.startswith("HTTP/1.1 403") and "members of its group" in answer, answer
         lead.admin.chmod(0o660)
     else:
-        print("not root: no other user to try the socket as")
+        print("skipped: only root can try the admin socket as another user")
     # A worker's death does not close it, and whoever asks meanwhile is answered.
     lead.kill_child("rpcd")
     assert lead.name in run(lead, "--json", "status")
@@ -324,12 +324,9 @@ def start(node, bootstrap=False):
 
 
 @contextlib.contextmanager
-def started_nodes(bin_dir):
-    """Three conductors that are no cluster yet. In a short directory: a socket's path has 107 characters."""
-    directory = tempfile.mkdtemp(prefix="oc-ctl-")
-    c = cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, flags=[USUAL_DEADLINE, LONG_ELECTION_TIMEOUT])
-    passed = False
-    try:
+def started_nodes(clusters):
+    """Three conductors that are no cluster yet."""
+    with clusters.unstarted(block_time_ms=500) as c:
         for n in c.nodes:
             start(n, bootstrap=n.index == 0)
         for n in c.nodes:
@@ -340,19 +337,10 @@ def started_nodes(bin_dir):
         codes = c.stop()
         assert all(code == 0 for code in codes), f"exit codes after an ordered stop: {codes}"
         assert not any(n.admin.exists() for n in c.nodes), "an ordered stop left its socket behind"
-        check_logs(c)
-        passed = True
-    finally:
-        c.destroy()
-        if passed:
-            shutil.rmtree(pathlib.Path(directory), ignore_errors=True)
-        else:
-            show_logs(c)
-            print(f"the data and logs are kept in {directory}")
 
 
-def every_verb(bin_dir):
-    with started_nodes(bin_dir) as c:
+def test_every_verb(clusters):
+    with started_nodes(clusters) as c:
         for step in (forming, waiting, looking, judging, lambda c: asking(c.nodes[0]),
                      without_consensus, guarding, another_process_keeps_off, changing, replacing):
             begin = time.monotonic()
@@ -365,7 +353,3 @@ def every_verb(bin_dir):
         c.wait_blocks(2, 20)
         c.check_journals()
         forcing_a_new_cluster(c)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"every_verb": every_verb}, sys.argv))

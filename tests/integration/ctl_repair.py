@@ -1,14 +1,17 @@
 """conductorctl where containers run: names are long, volumes get lost, and conductors exit."""
 import shutil
-import sys
 import time
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
-def lost_volume(bin_dir):
+def test_lost_volume(clusters):
     """The node with --raft.bootstrap loses its volume, and forms a cluster of its own."""
-    with running_cluster(bin_dir, payload_bytes=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
+    with clusters.running(payload_bytes=1000) as c:
         first, second, _ = c.nodes
         members = [f"{n.name}={n.consensus_addr}@{n.host}:{n.rpc_port}" for n in c.nodes]
         first.stop()
@@ -43,7 +46,3 @@ def long_names(c, node):
     for command in ("status", "members"):
         rows = [line for line in lead.ctl(command).splitlines() if f" {node.host}:" in line]
         assert len(rows) == 3 and len({row.index(" voter") for row in rows}) == 1, rows
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"lost_volume": lost_volume}, sys.argv))

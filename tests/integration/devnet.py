@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """packaging/devnet as a user runs it: the live table, commands from a second terminal, Ctrl-C."""
 import json
 import os
@@ -12,10 +11,11 @@ import sys
 import tempfile
 import time
 
-from support import ROOT, cl, run_cases
+import pytest
+
+from support import ROOT, cl
 
 DEVNET = ROOT / "tests/devnet/devnet.py"
-SKIPPED = 77  # as CMakeLists.txt tells ctest
 
 
 class Terminal:
@@ -57,7 +57,10 @@ class Terminal:
         return [p for n in state["nodes"] for p in [n["pid"], *cl.descendants(n["pid"])]]
 
 
-def live(bin_dir):
+@pytest.mark.smoke
+def test_live(bin_dir):
+    if not has_terminals():
+        pytest.skip("this machine has no pseudo-terminals")
     with tempfile.TemporaryDirectory() as directory:
         t = Terminal(bin_dir, directory)
         try:
@@ -100,10 +103,3 @@ def has_terminals():
         return True
     except OSError:
         return False
-
-
-if __name__ == "__main__":
-    if not has_terminals():
-        print("there are no pseudo-terminals here: the live table is not tested")
-        sys.exit(SKIPPED)
-    sys.exit(run_cases({"live": live}, sys.argv))

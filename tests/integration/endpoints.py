@@ -1,4 +1,4 @@
-"""Clients behind WebSocket, IPC and TLS, reached from inside the sandbox."""
+"""Clients behind WebSocket, IPC and TLS, reached from inside the sandbox. Only the release build has all of that."""
 import contextlib
 import json
 import os
@@ -6,13 +6,13 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
-import tempfile
 import threading
 import types
 import urllib.request
 
-from support import LONG_ELECTION_TIMEOUT, USUAL_DEADLINE, cl, run_cases, show_logs
+import pytest
+
+from support import cl
 import certificates
 import web_socket as ws
 
@@ -60,22 +60,13 @@ class Front:
                 c.send(self.ask(c.receive()[1]))
 
 
-@contextlib.contextmanager
-def unstarted_cluster(bin_dir, nodes):
-    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as name, \
-            cl.Cluster(name, nodes=nodes, bin_dir=bin_dir, block_time_ms=250, payload_bytes=1000,
-                       flags=[USUAL_DEADLINE, LONG_ELECTION_TIMEOUT]) as c:
-        c.dir.chmod(0o755)  # workers may have users of their own
-        try:
-            yield c
-        except Exception:
-            show_logs(c)
-            raise
+def unstarted_cluster(clusters, nodes):
+    return clusters.unstarted(nodes=nodes, block_time_ms=250, payload_bytes=1000)
 
 
-def transports(bin_dir):
+def test_transports(clusters):
     """Each node gets other kinds of URL, and then has to sequence and to proxy."""
-    with unstarted_cluster(bin_dir, 3) as c:
+    with unstarted_cluster(clusters, 3) as c:
         ours, fronts = certificates.Authority(c.dir / "ours"), {}
         rows = (("ipc", "ipc", {}), ("ws", "https", {"SSL_CERT_FILE": str(ours.cert), "SSL_CERT_DIR": ""}),
                 ("wss", "ws", {"SSL_CERT_FILE": f"{c.dir}/missing", "SSL_CERT_DIR": str(ours.dir)}))
@@ -97,9 +88,10 @@ def transports(bin_dir):
         assert f"cannot use {c.dir}/missing from SSL_CERT_FILE: No such file" in c.nodes[2].log_text()
 
 
-def authorities(bin_dir):
+@pytest.mark.sanitizers
+def test_authorities(clusters):
     """With conductorctl, because it starts fast. The workers have the same code."""
-    with unstarted_cluster(bin_dir, 1) as c:
+    with unstarted_cluster(clusters, 1) as c:
         directory = c.dir
         c.start()
         c.nodes[0].wait_rpc()
@@ -118,14 +110,14 @@ def authorities(bin_dir):
                 (ours.key, mixed / "folder", "from SSL_CERT_FILE: it has no certificate"),
                 ("", ours.cert, "from SSL_CERT_DIR: Not a directory")):
             env = {"SSL_CERT_FILE": str(file), "SSL_CERT_DIR": str(folders)}
-            out = subprocess.run([bin_dir / "conductorctl", "--rpc", front.url, "status"], capture_output=True,
+            out = subprocess.run([c.bin_dir / "conductorctl", "--rpc", front.url, "status"], capture_output=True,
                                  text=True, env=env, timeout=30, check=False)
             assert (error in out.stderr and out.returncode != 0) if error else out.returncode == 0, (file, folders, out)
 
 
-def provider_behind_a_proxy(bin_dir):
+def test_provider_behind_a_proxy(clusters):
     """The proxy's tunnel ends at an L1 provider, whose first connection dies without a reset."""
-    with unstarted_cluster(bin_dir, 1) as c, socket.create_server(("127.0.0.1", 0)) as proxy:
+    with unstarted_cluster(clusters, 1) as c, socket.create_server(("127.0.0.1", 0)) as proxy:
         ours, tls = certificates.Authority(c.dir / "ours"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(*ours.issue("l1.invalid"))
         proxy.settimeout(40)
@@ -141,8 +133,3 @@ def provider_behind_a_proxy(bin_dir):
                 sock = silent.enter_context(tls.wrap_socket(sock, server_side=True))
                 head = ws.Connection(sock).read_head()
                 assert head.startswith("POST /key ") and "Accept-Encoding: gzip" in head, head
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"transports": transports, "authorities": authorities,
-                        "provider_behind_a_proxy": provider_behind_a_proxy}, sys.argv))

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The events that a node records: they tell what was killed, why, and what followed, also after the whole node has
 crashed."""
 import json
@@ -8,7 +7,11 @@ import signal
 import sys
 import time
 
-from support import cl, freeze, run_cases, running_cluster, wait_logged
+import pytest
+
+from support import cl, freeze, wait_logged
+
+pytestmark = pytest.mark.sanitizers
 
 
 def events(node, *params):
@@ -168,8 +171,9 @@ def no_place_for_the_file(c, node):
     assert text.count("Events are kept in memory only") == 1, "not said once"
 
 
-def story(bin_dir):
-    with running_cluster(bin_dir, nodes=1, block_time_ms=500) as c:
+@pytest.mark.smoke
+def test_story(clusters):
+    with clusters.running(nodes=1, block_time_ms=500) as c:
         node = c.nodes[0]
         the_story_of_kills(c, node)
         the_story_of_operators(c, node)
@@ -221,13 +225,10 @@ def an_operators_transfer(c, lead, target, other):
     assert all(len(names) == 1 for names in leaders.values()), leaders
 
 
-def others(bin_dir):
-    with running_cluster(bin_dir, nodes=3, block_time_ms=500) as c:
+@pytest.mark.production_timing
+def test_others(clusters):
+    with clusters.running(nodes=3, block_time_ms=500) as c:
         lead = c.wait_sequencer(20)
         first, second = (n for n in c.nodes if n is not lead)
         a_silent_machine(c, lead, first)
         an_operators_transfer(c, lead, first, second)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"story": story, "others": others}, sys.argv))

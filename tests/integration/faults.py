@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
 """Kills op-nodes, workers and whole nodes of a running cluster. Prints the longest gap between two blocks, and checks
 that there was no fork."""
 import signal
-import sys
 import time
 
-from support import cl, measure, run_cases, running_cluster
+import pytest
+
+from support import cl, measure
+
+pytestmark = [pytest.mark.sanitizers, pytest.mark.production_timing]
 
 
 def caught_up(c, node, timeout=30):
@@ -23,8 +25,9 @@ def caught_up(c, node, timeout=30):
     cl.wait_for(look, timeout, f"{node.name} to catch up")
 
 
-def op_node_kill(bin_dir):
-    with running_cluster(bin_dir) as c:
+@pytest.mark.smoke
+def test_op_node_kill(clusters):
+    with clusters.running() as c:
         lead = c.wait_sequencer()
         measure(c, "SIGKILL of the leader's op-node", lambda: lead.kill_child("op-node"),
                 lambda: c.wait_sequencer(20))
@@ -33,8 +36,9 @@ def op_node_kill(bin_dir):
         caught_up(c, lead)
 
 
-def node_kill(bin_dir):
-    with running_cluster(bin_dir) as c:
+@pytest.mark.smoke
+def test_node_kill(clusters):
+    with clusters.running() as c:
         lead = c.wait_sequencer()
         measure(c, "SIGKILL of the leader's whole process tree", lead.kill_tree,
                 lambda: c.wait_sequencer(20, not_this=lead))
@@ -42,8 +46,8 @@ def node_kill(bin_dir):
         assert verdict["missed_slots"] == 0 or c.block_time_ms < 1000, "a returning node cost a slot"
 
 
-def worker_kill(bin_dir):
-    with running_cluster(bin_dir) as c:
+def test_worker_kill(clusters):
+    with clusters.running() as c:
         for name in ("rpcd", "healthd", "consensus"):
             lead = c.wait_sequencer()
             old = lead.child_pid(name)
@@ -63,8 +67,9 @@ def worker_kill(bin_dir):
             caught_up(c, lead)
 
 
-def transfer(bin_dir):
-    with running_cluster(bin_dir) as c:
+@pytest.mark.smoke
+def test_transfer(clusters):
+    with clusters.running() as c:
         for _ in range(3):
             lead = c.wait_sequencer()
             target = next(n for n in c.nodes if n is not lead)
@@ -75,8 +80,8 @@ def transfer(bin_dir):
             assert c.leader() is target
 
 
-def all_kill(bin_dir):
-    with running_cluster(bin_dir) as c:
+def test_all_kill(clusters):
+    with clusters.running() as c:
         head = c.head()
 
         def kill_all():
@@ -96,9 +101,9 @@ def all_kill(bin_dir):
             caught_up(c, n)
 
 
-def two_kill(bin_dir):
+def test_two_kill(clusters):
     """Without a majority nothing is acknowledged; with one again the chain goes on by itself."""
-    with running_cluster(bin_dir) as c:
+    with clusters.running() as c:
         lead = c.wait_sequencer()
         others = [n for n in c.nodes if n is not lead]
         for n in others:
@@ -112,10 +117,3 @@ def two_kill(bin_dir):
         c.wait_blocks(3, 30)
         others[1].start()
         caught_up(c, others[1])
-
-
-CASES = {"op_node_kill": op_node_kill, "node_kill": node_kill, "worker_kill": worker_kill, "transfer": transfer,
-         "all_kill": all_kill, "two_kill": two_kill}
-
-if __name__ == "__main__":
-    sys.exit(run_cases(CASES, sys.argv))

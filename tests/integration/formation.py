@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 """Forms a cluster of three as the guide of the Go op-conductor says, and checks the state of all nodes after each
 step."""
-import shutil
-import sys
-import tempfile
+import pytest
 
-from support import LONG_ELECTION_TIMEOUT, cl, check_logs, run_cases, show_logs
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 VOTER, NONVOTER = 0, 1
 
@@ -55,19 +54,13 @@ def expect_refused(node, method, *params, text):
     raise AssertionError(f"{method} was not refused")
 
 
-def guide(bin_dir):
-    directory = tempfile.mkdtemp(prefix="op-conductor-test-")
-    with cl.Cluster(directory, bin_dir=bin_dir, payload_bytes=10_000, flags=[LONG_ELECTION_TIMEOUT]) as c:
-        try:
-            guide_steps(c)
-            assert c.stop() == [0, 0, 0]
-            assert not c.leftovers(), f"left behind: {c.leftovers()}"
-            check_logs(c)
-            c.check_journals()
-        except BaseException:
-            show_logs(c)
-            raise
-    shutil.rmtree(directory)
+@pytest.mark.smoke
+def test_guide(clusters):
+    with clusters.unstarted(payload_bytes=10_000) as c:
+        guide_steps(c)
+        assert c.stop() == [0, 0, 0]
+        assert not c.leftovers(), f"left behind: {c.leftovers()}"
+        c.check_journals()
 
 
 def guide_steps(c):
@@ -119,7 +112,3 @@ def guide_steps(c):
     lead.call("conductor_removeServer", third.name, 0)
     assert membership(lead)[0] == {"sequencer-1": VOTER, "sequencer-2": VOTER}
     c.wait_blocks(2, 20)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"guide": guide}, sys.argv))

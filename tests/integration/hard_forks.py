@@ -1,20 +1,20 @@
-#!/usr/bin/env python3
 """Blocks of a fork that this release does not know."""
 import contextlib
 import http.server
-import importlib
 import json
 import os
 import shutil
-import sys
-import tempfile
 import threading
 import types
 
-from support import ROOT, USUAL_DEADLINE, check_logs, cl, run_cases, running_cluster, show_logs, wait_logged
+import pytest
 
-sys.path.insert(0, str(ROOT / "tests/conformance"))
-fixtures, payloads, wire = map(importlib.import_module, ("fixtures", "check_payloads", "wire"))
+import check_payloads as payloads
+import fixtures
+import wire
+from support import cl, wait_logged
+
+pytestmark = pytest.mark.sanitizers
 
 COMMIT = "conductor_commitUnsafePayload"
 SNAPSHOTS = ("--raft.snapshot-interval=1s", "--raft.snapshot-threshold=4", "--raft.trailing-logs=1")
@@ -49,10 +49,9 @@ class ForkProxy(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def forked_chain(bin_dir, list_bytes, prepare=lambda c: None, flags=(USUAL_DEADLINE,)):
+def forked_chain(clusters, list_bytes, prepare=lambda c: None):
     """A running chain whose blocks have access lists of `c.list_bytes`."""
-    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, contextlib.ExitStack() as stack, \
-            cl.Cluster(directory, bin_dir=bin_dir, block_time_ms=500, payload_bytes=2000, flags=flags) as c:
+    with contextlib.ExitStack() as stack, clusters.unstarted(block_time_ms=500, payload_bytes=2000) as c:
         c.list_bytes = list_bytes
         prepare(c)
         for n in c.nodes:
@@ -62,17 +61,12 @@ def forked_chain(bin_dir, list_bytes, prepare=lambda c: None, flags=(USUAL_DEADL
             stack.callback(proxy.shutdown)
             n.proxy_flags = [f"--conductor.rpc=http://127.0.0.1:{proxy.server_port}"]
             n.start(bootstrap=n.index == 0, sim_extra=n.proxy_flags)
-        try:
-            c.form()
-            c.wait_sequencer(30)
-            c.wait_blocks(3, 30)
-            yield c
-            assert c.stop() == [0, 0, 0]
-            c.check_journals()
-            check_logs(c)
-        except BaseException:
-            show_logs(c, 25)
-            raise
+        c.form()
+        c.wait_sequencer(30)
+        c.wait_blocks(3, 30)
+        yield c
+        assert c.stop() == [0, 0, 0]
+        c.check_journals()
 
 
 def wait_all_fields(c):
@@ -87,9 +81,9 @@ def finding(node):
     return next((f for f in report if f["code"] == "commit_unreadable"), None)
 
 
-def access_list(bin_dir):
+def test_access_list(clusters):
     """The fork is active from the cluster's first block, which precedes the entry that makes level 5 permanent."""
-    with forked_chain(bin_dir, 70_000) as c:
+    with forked_chain(clusters, 70_000) as c:
         leader = c.wait_sequencer()
         assert leader.stop() == 0
         c.wait_sequencer(30, not_this=leader)
@@ -98,13 +92,12 @@ def access_list(bin_dir):
         wait_all_fields(c)
 
 
-def hold_level(bin_dir, holder_bin, **env):
+def hold_level(clusters, holder_bin, **env):
     """One member keeps the cluster below level 5 until it restarts with these programs and without `env`."""
     def prepare(c):
         c.nodes[2].preloaded = types.SimpleNamespace(bin_dir=holder_bin, env=env)
 
-    flags = [USUAL_DEADLINE] if holder_bin == bin_dir else []  # Release 0.2.0 rejects that flag.
-    with forked_chain(bin_dir, 30_000, prepare, flags) as c:
+    with forked_chain(clusters, 30_000, prepare) as c:
         first, holder = c.nodes[0], c.nodes[2]
         wait_logged(first, "Dropping unknown fields of payload envelopes")
         envelope = cl.wait_for(lambda: payloads.latest(holder), 10, "a block")
@@ -123,18 +116,18 @@ def hold_level(bin_dir, holder_bin, **env):
         wait_all_fields(c)
 
 
-def held_level(bin_dir):
-    hold_level(bin_dir, bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL="4")
+def test_held_level(clusters):
+    hold_level(clusters, clusters.bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL="4")
 
 
 def asked(node, method):
     return [json.loads(params) for name, params in node.fake.asked if name == method]
 
 
-def replay(bin_dir):
+def test_replay(clusters):
     """An emptied member gets a snapshot and the retained payloads, and replays them to its op-node."""
     flags = (*payloads.PATIENT, *SNAPSHOTS)
-    with fixtures.quiet_cluster(bin_dir, extra=flags) as c:
+    with fixtures.quiet_cluster(clusters, extra=flags) as c:
         leader, emptied = c.nodes[:2]
         fixtures.take_blocks(c.nodes)
         blocks = [child_of(None, 70_000)]
@@ -154,17 +147,17 @@ def replay(bin_dir):
         cl.wait_for(lambda: all([b] in asked(emptied, "admin_postUnsafePayload") for b in blocks), 40, "a replay", 0.5)
 
 
-def engine_api(bin_dir):
+def test_engine_api(clusters):
     """An unknown field alone makes these blocks too large for op-node's RPC. Either field marks Amsterdam."""
     without_slot, without_list = child_of(None, 3_000_000), child_of(None, 3_000_000)
     del without_slot["executionPayload"]["slotNumber"]
     without_list["executionPayload"]["other"] = without_list["executionPayload"].pop("blockAccessList")
     for block in without_slot, without_list:
-        replay_through_engine_api(bin_dir, block)
+        replay_through_engine_api(clusters, block)
 
 
-def replay_through_engine_api(bin_dir, block):
-    with fixtures.directory() as path, fixtures.QuietCluster(path, bin_dir, 1) as c:
+def replay_through_engine_api(clusters, block):
+    with clusters.unstarted(fixtures.QuietCluster, nodes=1) as c:
         node = c.nodes[0]
         c.use_engine_api()
         node.start(bootstrap=True, extra=payloads.PATIENT)
@@ -179,10 +172,10 @@ def replay_through_engine_api(bin_dir, block):
         params = asked(node, "engine_newPayloadV5")[0]
         assert params == [block["executionPayload"], [], block["parentBeaconBlockRoot"], []]
         assert not asked(node, "admin_postUnsafePayload")
-        check_logs(c)
 
 
-def unreadable(bin_dir):
+@pytest.mark.production_timing
+def test_unreadable(clusters):
     """Each kind counts once. None causes a failover, even with a client that is killed when its own commit fails."""
     def call(*params):
         return json.dumps({"jsonrpc": "2.0", "id": 1, "method": COMMIT, "params": params}).encode()
@@ -212,7 +205,7 @@ def unreadable(bin_dir):
         ("payload too large", bytes(33 << 20), binary),
         ("raise --rpc.max-body-size", b"", binary, huge),
     ]
-    with running_cluster(bin_dir, like="kona", tokens=True, payload_bytes=2000) as c:
+    with clusters.running(like="kona", tokens=True, payload_bytes=2000) as c:
         leader = c.wait_sequencer()
         before, pid = leader.status(), leader.child_pid("op-node")
         post(b"", "/", {**huge, "Authorization": None})
@@ -232,9 +225,9 @@ def unreadable(bin_dir):
         assert (leader.status()["term"], leader.child_pid("op-node")) == (before["term"], pid)
 
 
-def scheduled(bin_dir):
+def test_scheduled(clusters):
     """Only one op-node has been upgraded, and the operator asks another member."""
-    with running_cluster(bin_dir) as c:
+    with clusters.running() as c:
         leader = c.wait_sequencer()
         canary = next(n for n in c.nodes if n is not leader)
         canary.node_call("sim_set", {"future_time": 2_100_000_000})
@@ -242,9 +235,3 @@ def scheduled(bin_dir):
         wait_logged(canary, "a hard fork that this release does not know")
         cl.wait_for(lambda: f"{canary.name}: op-node schedules the hard fork future"
                     in leader.ctl("doctor", canary.name, code=None), 20, "doctor's warning", 0.5)
-
-
-CASES = {f.__name__: f for f in (access_list, held_level, replay, engine_api, unreadable, scheduled)}
-
-if __name__ == "__main__":
-    sys.exit(run_cases(CASES, sys.argv))

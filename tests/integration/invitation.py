@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """conductorctl invite, read by packaging/install --join, and its certificates by the openssl program."""
 import base64
 import contextlib
@@ -6,10 +5,13 @@ import os
 import pathlib
 import pty
 import subprocess
-import sys
 import tempfile
 
-from support import ROOT, run_cases
+import pytest
+
+from support import ROOT
+
+pytestmark = pytest.mark.sanitizers
 
 SECRET = "ab" * 32 + "\n"
 
@@ -40,7 +42,7 @@ def openssl(*args, text_in=None):
     return subprocess.run(["openssl", *args], input=text_in, capture_output=True, timeout=20, check=True).stdout.decode()
 
 
-def contents(bin_dir):
+def test_contents(bin_dir):
     with tempfile.TemporaryDirectory() as directory:
         ca = Ca(bin_dir, directory)
         got = ca.invite("sequencer-2")
@@ -60,7 +62,7 @@ def contents(bin_dir):
     print("an invitation holds what a member needs, and no more")
 
 
-def installer(bin_dir):
+def test_installer(bin_dir):
     with tempfile.TemporaryDirectory() as directory:
         text = Ca(bin_dir, directory).ctl("invite", "sequencer-2")
         file = pathlib.Path(directory) / "invitation"
@@ -91,7 +93,7 @@ def installer(bin_dir):
     print("packaging/install understands it, and refuses a part of it")
 
 
-def terminal(bin_dir):
+def test_terminal(bin_dir):
     """The pipe brings the invitation, and the terminal answers the rest."""
     with tempfile.TemporaryDirectory() as directory:
         text = Ca(bin_dir, directory).ctl("invite", "sequencer-2")
@@ -109,7 +111,3 @@ def terminal(bin_dir):
         assert b"Address at which the other conductors reach this machine" in said, said.decode()
         assert b"add-voter sequencer-2 127.0.0.2:50050" in said, said.decode()
     print("packaging/install asks for what an invitation does not tell")
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"contents": contents, "installer": installer, "terminal": terminal}, sys.argv))

@@ -1,27 +1,28 @@
-#!/usr/bin/env python3
-"""Large payloads, and blocks every 200 ms without a missed one. Needs a release build."""
-import sys
+"""Large payloads, and blocks every 200 ms without a missed one."""
 import time
 
-from support import LONG_ELECTION_TIMEOUT, run_cases, running_cluster, wall_ms
+import pytest
+
+from support import wall_ms
 
 # The test of large payloads is about size, not speed. On a busy machine, a commit can take over a second. The block
 # would then reach the log but no op-node, and without --engine.rpc it is too large to replay.
-PATIENT = {"flags": [LONG_ELECTION_TIMEOUT, "--rpc.commit-timeout=10s", "--failover.min-deadline=10s"],
-           "sim_extra": ["--conductor.rpc-timeout-ms=10000"]}
+PATIENT = {"flags": ["--rpc.commit-timeout=10s"], "sim_extra": ["--conductor.rpc-timeout-ms=10000"]}
 
 
-def big_payloads(bin_dir):
+def test_big_payloads(clusters):
     for size in (2_000_000, 5_000_000):
-        with running_cluster(bin_dir, payload_bytes=size, **PATIENT) as c:
+        with clusters.running(payload_bytes=size, **PATIENT) as c:
             lead = c.wait_sequencer()
             c.wait_blocks(5, 30)
             print(f"payload of {size} bytes: last commit took {lead.status()['last_commit_us'] / 1000:.1f} ms")
 
 
-def fast_blocks(bin_dir):
+@pytest.mark.alone
+@pytest.mark.production_timing
+def test_fast_blocks(clusters):
     seconds = 15
-    with running_cluster(bin_dir, block_time_ms=200, payload_bytes=50_000) as c:
+    with clusters.running(block_time_ms=200, payload_bytes=50_000) as c:
         lead = c.wait_sequencer()
         time.sleep(2)  # formation is over
         start = wall_ms()
@@ -32,7 +33,3 @@ def fast_blocks(bin_dir):
         assert verdict["acknowledged"] >= seconds * 5 - 2, verdict
         assert verdict["commits_failed"] == 0, verdict
         assert c.leader() is lead, "leadership changed on an idle machine"
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"big_payloads": big_payloads, "fast_blocks": fast_blocks}, sys.argv))

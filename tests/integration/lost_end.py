@@ -1,12 +1,14 @@
-#!/usr/bin/env python3
 """Two of three nodes lose the end of their Raft logs while all are down. They wait for the third node, or until an
 operator accepts the loss."""
 import shutil
-import sys
 import time
 
+import pytest
+
 from membership import op_node_head
-from support import cl, run_cases, running_cluster
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 BLOCK = 4096
 
@@ -29,8 +31,9 @@ def cut_end(node):
         f.truncate(blocks[-1] * BLOCK)
 
 
-def lost_end(bin_dir):
-    with running_cluster(bin_dir) as c:
+@pytest.mark.production_timing
+def test_lost_end(clusters):
+    with clusters.running() as c:
         c.wait_sequencer()
         c.wait_blocks(3, 30)
         *others, away = c.nodes
@@ -70,9 +73,3 @@ def lost_end(bin_dir):
         shutil.rmtree(away.raft_dir)  # it is lost, as was said; what starts there is another node
         away.start()
         away.wait_rpc()
-
-
-CASES = {"lost_end": lost_end}
-
-if __name__ == "__main__":
-    sys.exit(run_cases(CASES, sys.argv))

@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
 """The leader is removed from its own cluster, and a cluster whose majority is lost for good goes on with its last
 node."""
 import shutil
-import sys
+
+import pytest
 
 from faults import caught_up
-from support import cl, measure, run_cases, running_cluster
+from support import cl, measure
+
+pytestmark = pytest.mark.sanitizers
 
 
 def servers(node):
@@ -16,8 +18,9 @@ def op_node_head(node):
     return node.node_call("optimism_syncStatus")["unsafe_l2"]
 
 
-def remove_leader(bin_dir):
-    with running_cluster(bin_dir) as c:
+@pytest.mark.smoke
+def test_remove_leader(clusters):
+    with clusters.running() as c:
         lead = c.wait_sequencer()
         measure(c, "the leader removes itself", lambda: lead.call("conductor_removeServer", lead.name, 0),
                 lambda: c.wait_sequencer(20, not_this=lead))
@@ -31,8 +34,9 @@ def remove_leader(bin_dir):
         c.wait_sequencer()
 
 
-def lost_majority(bin_dir):
-    with running_cluster(bin_dir) as c:
+@pytest.mark.production_timing
+def test_lost_majority(clusters):
+    with clusters.running() as c:
         lead = c.wait_sequencer()
         others = [n for n in c.nodes if n is not lead]
         storage = lead.raft_dir / lead.name
@@ -76,9 +80,3 @@ def lost_majority(bin_dir):
         measure(c, "the node that was left dies in its turn", lead.kill_tree, lambda: c.wait_sequencer(20, not_this=lead))
         lead.start()
         caught_up(c, lead)
-
-
-CASES = {"remove_leader": remove_leader, "lost_majority": lost_majority}
-
-if __name__ == "__main__":
-    sys.exit(run_cases(CASES, sys.argv))

@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
 """conductor_onMember: every member can be reached from every other, and a call to one that is gone ends soon."""
 import concurrent.futures
 import json
 import signal
 import socket
-import sys
 import time
 
-from support import LONG_ELECTION_TIMEOUT, cl, freeze, run_cases, running_cluster
+import pytest
+
+from support import cl, freeze
+
+pytestmark = pytest.mark.sanitizers
 
 NOT_REACHED = -32010
 ON = "conductor_onMember"
@@ -110,8 +112,8 @@ def the_leader_dies_in_a_call(lead, first, second):
     assert reaches(first, second)
 
 
-def calls(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
+def test_calls(clusters):
+    with clusters.running(block_time_ms=500, payload_bytes=1000) as c:
         lead = c.wait_sequencer()
         first, second = (n for n in c.nodes if n is not lead)
         answers_are_unchanged(c, lead, first, second)
@@ -129,7 +131,3 @@ def calls(bin_dir):
         second.start()
         c.wait_sequencer(30)
         c.wait_blocks(2, 20)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"calls": calls}, sys.argv))

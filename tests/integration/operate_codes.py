@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
-"""Reason codes and the shared verdict: operate_codes.py BIN_DIR [CASE]"""
+"""Reason codes and the shared verdict."""
 import http.server
 import json
 import subprocess
-import sys
 import threading
 import urllib.request
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -46,7 +48,7 @@ class FailingLeader(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def halt_outcomes(bin_dir):
+def test_halt_outcomes(bin_dir):
     """The code decides whatever the message says. The message counts only if there is no code."""
     released = "no majority has confirmed the order. It may still take effect: repeat it"
     with http.server.HTTPServer(("127.0.0.1", 0), FailingLeader) as server:
@@ -129,9 +131,8 @@ def check_lost_quorum(c, leader, followers):
     assert problems(c, leader)["quorum_lost"] == "error"
 
 
-def cluster(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500,
-                         flags=[LONG_ELECTION_TIMEOUT, "--healthcheck.unsafe-interval=3"]) as c:
+def test_cluster(clusters):
+    with clusters.running(block_time_ms=500, flags=["--healthcheck.unsafe-interval=3"]) as c:
         leader = c.leader()
         followers = [n for n in c.nodes if n is not leader]
         check_errors(leader, followers[0])
@@ -139,7 +140,3 @@ def cluster(bin_dir):
         check_resume(c, leader)
         check_wait_after_an_error(c, followers[0])
         check_lost_quorum(c, leader, followers)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"halt_outcomes": halt_outcomes, "cluster": cluster}, sys.argv))

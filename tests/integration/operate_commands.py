@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """conductorctl's commands for the whole cluster, given to a follower, with tokens."""
 import http.server
 import json
@@ -7,12 +6,16 @@ import select
 import signal
 import stat
 import subprocess
-import sys
 import tempfile
 import threading
 import time
+from unittest import mock
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 L1_KEY = "k3y-0f-the-pr0vider"
 
@@ -208,14 +211,15 @@ def with_tls(c):
         assert "TLS" not in node.ctl("leader", rpc=f"127.0.0.1:{server.server_port}", code=3)
 
 
-def run_steps(bin_dir, *steps, flags=()):
-    os.environ["SUDO_USER"] = "alice"
+@mock.patch.dict(os.environ, SUDO_USER="alice")
+def run_steps(clusters, *steps):
     with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as tls:
         for words in (["init"], ["issue", "a,127.0.0.1"]):
-            subprocess.run([bin_dir / "conductorctl", "pki", *words, tls], capture_output=True, timeout=30, check=True)
+            subprocess.run([clusters.bin_dir / "conductorctl", "pki", *words, tls], capture_output=True, timeout=30,
+                           check=True)
         flags = [f"--l1.rpc=http://user:{L1_KEY}@127.0.0.1:{cl.free_ports(1)[0]}/{L1_KEY}",
-                 f"--rpc.tls.cert={tls}/rpc/a.crt", f"--rpc.tls.key={tls}/rpc/a.key", *flags]
-        with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, tokens=True, flags=flags) as c:
+                 f"--rpc.tls.cert={tls}/rpc/a.crt", f"--rpc.tls.key={tls}/rpc/a.key"]
+        with clusters.running(block_time_ms=300, payload_bytes=2000, tokens=True, flags=flags) as c:
             c.tls = tls
             for step in steps:
                 begin = time.monotonic()
@@ -223,11 +227,7 @@ def run_steps(bin_dir, *steps, flags=()):
                 print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
 
 
-def commands(bin_dir):
-    # Each step expects the leader that it has found at its beginning, so a busy machine must not cause an election.
-    run_steps(bin_dir, other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
-              with_the_other_secret, without_the_leaders_secret, with_tls, flags=[LONG_ELECTION_TIMEOUT])
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"commands": commands}, sys.argv))
+@pytest.mark.smoke
+def test_commands(clusters):
+    run_steps(clusters, other_nodes, members, pausing_all, halting, draining, looking_back, reporting,
+              with_the_other_secret, without_the_leaders_secret, with_tls)

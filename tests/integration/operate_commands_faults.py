@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
 """conductorctl's commands for the whole cluster, while members hang or are down."""
 import concurrent.futures
 import json
 import signal
-import sys
 import time
 
+import pytest
+
 from operate_commands import roles, run_steps, timeline
-from support import cl, freeze, run_cases
+from support import cl, freeze
+
+pytestmark = [pytest.mark.sanitizers, pytest.mark.production_timing]
 
 
 def halting_while_the_leader_hangs(c):
@@ -134,11 +136,7 @@ def one_hangs_then_two_are_down(c):
     c.wait_blocks(2, 30)
 
 
-def faults(bin_dir):
-    run_steps(bin_dir, halting_while_the_leader_hangs, halting_while_the_sequencer_hangs,
+def test_faults(clusters):
+    run_steps(clusters, halting_while_the_leader_hangs, halting_while_the_sequencer_hangs,
               resuming_while_a_supervisor_hangs, pausing_while_a_supervisor_hangs, resuming_right_after_a_restart,
               resuming_in_vain, one_hangs_then_two_are_down)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"faults": faults}, sys.argv))

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""What rpc.discover and docs/reference/rpc.md say is what a running cluster does: operate_discover.py BIN_DIR
+"""What rpc.discover and docs/reference/rpc.md say is what a running cluster does.
 
 Every method is called. Each result must have exactly the described fields, and each error must be a described one.
 """
@@ -7,13 +6,15 @@ import http.client
 import json
 import re
 import shlex
-import sys
-import tempfile
 import tomllib
 
-from support import LONG_ELECTION_TIMEOUT, ROOT, cl, run_cases, running_cluster
+import pytest
+
+from support import ROOT, cl
 from go_stand_in import GoCluster
 from outside import OutsideNode
+
+pytestmark = pytest.mark.sanitizers
 
 SOURCE = tomllib.loads((ROOT / "rpcd/methods/descriptions.toml").read_text(encoding="utf-8"))
 CLASSES = {"string": str, "integer": int, "boolean": bool, "null": type(None), "object": dict, "array": list}
@@ -210,8 +211,8 @@ def rewind(d, c):
     assert d.call(lead, "conductor_discardedPayload", head["number"] + 1)
 
 
-def shadow(d, bin_dir):
-    with tempfile.TemporaryDirectory() as directory, cl.Cluster(directory, nodes=1, bin_dir=bin_dir) as c:
+def shadow(d, clusters):
+    with clusters.unstarted(nodes=1) as c:
         *ports, go_port = cl.free_ports(5)
         node = c.nodes[0] = OutsideNode(c, 0, ports)
         with GoCluster([node]).listening_on({node: go_port}):
@@ -223,9 +224,8 @@ def shadow(d, bin_dir):
             d.refused(node, "conductor_halt", "a test")
 
 
-def described(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, flashblocks=True,
-                         flags=[LONG_ELECTION_TIMEOUT]) as c:
+def test_described(clusters):
+    with clusters.running(block_time_ms=500, payload_bytes=1000, flashblocks=True) as c:
         lead = c.wait_sequencer()
         heir, follower = (n for n in c.nodes if n is not lead)
         heir.metrics_port, = cl.free_ports(1)
@@ -253,11 +253,7 @@ def described(bin_dir):
         cl.wait_for(lambda: (d.call(node, "conductor_status")["client"] or {}).get("unknown_fork"), 15, "the fork")
 
         rewind(d, c)
-        shadow(d, bin_dir)
+        shadow(d, clusters)
         # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence.
         assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
         assert set(d.types) - d.seen_types == {"Evidence"}, set(d.types) - d.seen_types
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"described": described}, sys.argv))

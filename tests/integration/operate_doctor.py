@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
-"""What doctor says of the whole cluster, asked on one node: operate_doctor.py BIN_DIR [CASE]"""
+"""What doctor says of the whole cluster, asked on one node."""
 import json
 import os
 import signal
-import sys
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
 def findings(node, code, *names):
@@ -74,14 +76,11 @@ def check_orders(c, asked, other):
     c.wait_blocks(2, 30)
 
 
-def whole_cluster(bin_dir):
-    flags = ["--healthcheck.unsafe-interval=5", LONG_ELECTION_TIMEOUT]
-    with running_cluster(bin_dir, block_time_ms=500, tokens=True, flags=flags) as c:
+@pytest.mark.smoke
+def test_whole_cluster(clusters):
+    flags = ["--healthcheck.unsafe-interval=5"]
+    with clusters.running(block_time_ms=500, tokens=True, flags=flags) as c:
         asked, other = (n for n in c.nodes if n is not c.leader())
         wait_ready(c)
         check_settings(c, asked, other)
         check_orders(c, asked, other)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"whole_cluster": whole_cluster}, sys.argv))

@@ -1,13 +1,15 @@
-#!/usr/bin/env python3
-"""doctor and the status page name the step that ends the wait of a node: operate_doctor_outside.py BIN_DIR [CASE]"""
+"""doctor and the status page name the step that ends the wait of a node."""
 import json
 import pathlib
 import re
 import shutil
-import sys
 import urllib.request
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
 def next_step(node):
@@ -28,9 +30,9 @@ def start_empty(node, **how):
                 all(child["state"] == "running" for child in s["children"]), 20, "all processes")
 
 
-def joined_file(bin_dir):
+def test_joined_file(clusters):
     """The storage is emptied, and the file beside it keeps --raft.bootstrap from forming a second cluster."""
-    with running_cluster(bin_dir, nodes=2, block_time_ms=500, flags=[LONG_ELECTION_TIMEOUT]) as c:
+    with clusters.running(nodes=2, block_time_ms=500) as c:
         node, other = c.nodes
         node.kill_tree()
         start_empty(other)
@@ -48,7 +50,3 @@ def joined_file(bin_dir):
         node.start(bootstrap=True)
         node.wait_leading()
         assert node.status()["outside"] == ""
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"joined_file": joined_file}, sys.argv))

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Reloads under a running chain: settings change without a restart, a bad file changes nothing, and the secret of the
 tokens is replaced while the RPC is never open."""
 import contextlib
@@ -7,13 +6,16 @@ import pathlib
 import shutil
 import signal
 import ssl
-import sys
 import tempfile
 import threading
 from unittest import mock
 
-from support import check_logs, cl, run_cases, running_cluster, wait_logged
+import pytest
+
+from support import cl, wait_logged
 import certificates
+
+pytestmark = pytest.mark.sanitizers
 
 LINES = {"HEALTHCHECK_INTERVAL": "5", "HEALTHCHECK_UNSAFE_INTERVAL": "10", "HEALTHCHECK_MIN_PEER_COUNT": "1",
          "RAFT_PRIORITY": "7", "HOOK_LEADER_CHANGE": "'true sesame'",
@@ -183,7 +185,8 @@ def a_health_limit_counts_and_outlives_the_workers(file, node):
     wait_health(True)
 
 
-def reloads(bin_dir):
+@pytest.mark.production_timing
+def test_reloads(clusters):
     with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
         file = File(pathlib.Path(directory))
         secret = os.urandom(32)
@@ -193,7 +196,7 @@ def reloads(bin_dir):
         stack.enter_context(mock.patch.dict(os.environ, copies, OP_CONDUCTOR_CONFIG=str(file.path)))
         stack.enter_context(mock.patch.object(cl.Node, "command", command_without_health_flags))
         stack.enter_context(mock.patch.object(cl.Cluster, "secret", secret))
-        c = stack.enter_context(running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000))
+        c = stack.enter_context(clusters.running(block_time_ms=500, payload_bytes=1000))
         leader = c.wait_sequencer()
         follower = next(n for n in c.nodes if n is not leader)
         before = pids(c)
@@ -210,14 +213,14 @@ def reloads(bin_dir):
         assert not lets_in(follower, secret)
 
 
-def certificates_follow_their_files(bin_dir):
+def test_certificates_follow_their_files(clusters):
     with tempfile.TemporaryDirectory() as directory:
         authority = certificates.Authority(pathlib.Path(directory) / "authority")
         paths = [pathlib.Path(directory) / name for name in ("rpc.crt", "rpc.key")]
         for made, path in zip(authority.issue("first"), paths):
             shutil.copy(made, path)
         flags = [f"--rpc.tls.cert={paths[0]}", f"--rpc.tls.key={paths[1]}"]
-        with cl.Cluster(directory, nodes=1, bin_dir=bin_dir, flags=flags) as c:
+        with clusters.unstarted(nodes=1, flags=flags) as c:
             node = c.nodes[0]
             node.start()
             node.wait_rpc()
@@ -234,8 +237,3 @@ def certificates_follow_their_files(bin_dir):
             assert [e["code"] == 0 for e in reload_events(node)] == [False, True], reload_events(node)
             assert "no --config" in reload(node)["notes"][0]
             assert node.stop() == 0
-            check_logs(c)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"reloads": reloads, "certificates": certificates_follow_their_files}, sys.argv))

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A call that is passed on has its caller's rights and no more."""
 import hmac
 import http.client
@@ -6,9 +5,12 @@ import json
 import os
 import pathlib
 import socket
-import sys
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 ON = "conductor_onMember"
 
@@ -98,9 +100,8 @@ def two_secrets(c, first, second, other):
     assert second.call(ON, first.name, "conductor_paused") is False
 
 
-def rights(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, payload_bytes=1000, tokens=True,
-                         flags=[LONG_ELECTION_TIMEOUT]) as c:
+def test_rights(clusters):
+    with clusters.running(block_time_ms=500, payload_bytes=1000, tokens=True) as c:
         lead = c.wait_sequencer()
         first, second = (n for n in c.nodes if n is not lead)
         other = os.urandom(32)
@@ -108,7 +109,3 @@ def rights(bin_dir):
         no_secret(c, first, second)
         another_secret(c, first, second, other)
         two_secrets(c, first, second, other)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"rights": rights}, sys.argv))

@@ -1,14 +1,16 @@
-#!/usr/bin/env python3
 """conductorctl node restart --rolling: when all goes well, and at each point where it must stop."""
 import contextlib
 import json
 import signal
 import subprocess
-import sys
 import time
 
+import pytest
+
 from operate_commands import roles
-from support import LONG_ELECTION_TIMEOUT, cl, freeze, run_cases, running_cluster
+from support import cl, freeze
+
+pytestmark = pytest.mark.sanitizers
 
 ROLL = ("node", "restart", "--rolling", "--yes")
 
@@ -159,8 +161,8 @@ def let_the_oldest_lead(c):
     oldest.ctl("transfer", oldest.name)
 
 
-def rolling(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=300, payload_bytes=2000, flags=[LONG_ELECTION_TIMEOUT]) as c:
+def test_rolling(clusters):
+    with clusters.running(block_time_ms=300, payload_bytes=2000) as c:
         for step in (all_goes_well, interrupted, an_op_node_stays_away, halted_and_one_down, the_new_leader_fails,
                      the_new_op_node_exits_between_two_polls, the_untouched_op_node_exits,
                      the_untouched_op_node_refuses_the_blocks):
@@ -168,7 +170,3 @@ def rolling(bin_dir):
             let_the_oldest_lead(c)
             step(c)
             print(f"{step.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"rolling": rolling}, sys.argv))

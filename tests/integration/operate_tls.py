@@ -1,7 +1,6 @@
-#!/usr/bin/env python3
-"""TLS on the RPC port: operate_tls.py BIN_DIR [CASE…]
+"""TLS on the RPC port.
 
-It runs in a network namespace of its own. A client that sends from FAR to OWN looks like one on another machine.
+In a test's own network namespace, a client that sends from FAR to OWN looks like one on another machine.
 """
 import contextlib
 import http.client
@@ -12,30 +11,24 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
+from unittest import mock
 
+import pytest
+
+import certificates
 import support
 from support import cl
 
-sys.path.append(str(support.ROOT / "tests/real_stack"))
-import certificates  # noqa: E402
-import network  # noqa: E402
+pytestmark = pytest.mark.sanitizers
 
 OWN, FAR = "192.0.2.1", "192.0.2.2"
 ACTIVE = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "conductor_active"})
-has_namespace = False
 
 
-def enter_namespace():
-    try:
-        network.isolate()
-    except OSError as e:
-        print(f"clients on other machines are left out: {e}")
-        return False
-    network.add_address(0, OWN)
-    network.add_address(1, FAR)
-    return True
+def add_addresses():
+    for address in (OWN, FAR):
+        subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True, timeout=60)
 
 
 def pki(bin_dir, *words, code=0):
@@ -54,8 +47,7 @@ def issued(bin_dir):
 
 
 def flags(tls):
-    return [*certificates.rpc_flags(tls / "rpc/a.crt", tls / "rpc/a.key"),
-            *(["--rpc.addr=0.0.0.0"] if has_namespace else [])]
+    return [*certificates.rpc_flags(tls / "rpc/a.crt", tls / "rpc/a.key"), "--rpc.addr=0.0.0.0"]
 
 
 def connect(node, tls=None, host="127.0.0.1", source=None):
@@ -88,7 +80,7 @@ def is_served(answer):
     return answer[0] == 200 and json.loads(answer[1])["result"] is True
 
 
-def case_certificates(bin_dir):
+def test_certificates(bin_dir, clusters):
     with issued(bin_dir) as tls:
         def verifies(ca, *options):
             return subprocess.run(["openssl", "verify", "-CAfile", tls / ca, *options, tls / "rpc/a.crt"],
@@ -106,7 +98,7 @@ def case_certificates(bin_dir):
         assert "pki init" in pki(bin_dir, "issue", "b,x", tls / "elsewhere", code=1)
         assert sorted(os.listdir(tls / "rpc")) == ["a.crt", "a.key", "ca.crt", "ca.key"]
 
-        with cl.Cluster(tls, nodes=1, bin_dir=bin_dir) as c:
+        with clusters.unstarted(nodes=1) as c:
             node = c.nodes[0]
             node.start(extra=certificates.rpc_flags(tls / "rpc/a.crt", tls / "ca.key"))
             assert node.wait_stopped() != 0
@@ -120,9 +112,8 @@ def check_clients_here(node, tls):
     url = f"https://127.0.0.1:{node.rpc_port}"
     node.ctl("leader", rpc=url, code=3)
     support.wait_logged(node, "TLS handshake with a client failed")
-    os.environ["SSL_CERT_FILE"] = str(tls / "rpc/ca.crt")
-    assert node.name in node.ctl("status", rpc=url)
-    del os.environ["SSL_CERT_FILE"]
+    with mock.patch.dict(os.environ, SSL_CERT_FILE=str(tls / "rpc/ca.crt")):
+        assert node.name in node.ctl("status", rpc=url)
     with connect(node, tls) as connection:
         stream = send(node, connection, "/events", None)
         assert stream.status == 200
@@ -148,14 +139,14 @@ def check_unfinished_handshakes(c, node, tls):
         assert is_served(ask_once(node, tls=tls))
 
 
-def case_clients(bin_dir):
-    with issued(bin_dir) as tls, support.running_cluster(bin_dir, nodes=2, block_time_ms=200, tokens=True,
-                                                         flags=flags(tls)) as c:
+@pytest.mark.namespaces("net")
+def test_clients(bin_dir, clusters):
+    add_addresses()
+    with issued(bin_dir) as tls, clusters.running(nodes=2, block_time_ms=200, tokens=True, flags=flags(tls)) as c:
         node = c.wait_sequencer()
         rpcd = node.child_pid("rpcd")
         check_clients_here(node, tls)
-        if has_namespace:
-            check_far_clients(node, tls)
+        check_far_clients(node, tls)
         check_unfinished_handshakes(c, node, tls)
         assert node.child_pid("rpcd") == rpcd
 
@@ -195,32 +186,27 @@ def check_new_certificates(bin_dir, node, tls):
     support.wait_logged(node, "The certificate of the RPC port expires soon")
 
 
-def case_turn_on(bin_dir):
+@pytest.mark.namespaces("net")
+def test_turn_on(bin_dir, clusters):
     """Under a running chain, and with no restart."""
+    add_addresses()
     with issued(bin_dir) as tls:
         config = tls / "env"
         config.touch()
         lines = f"OP_CONDUCTOR_RPC_TLS_CERT={tls}/rpc/a.crt\nOP_CONDUCTOR_RPC_TLS_KEY={tls}/rpc/a.key\n"
-        with support.running_cluster(bin_dir, nodes=2, block_time_ms=200, tokens=True, flags=[
+        with clusters.running(nodes=2, block_time_ms=200, tokens=True, flags=[
                 f"--config={config}", *flags(tls)[2:]]) as c:
             node = c.nodes[0]
             rpcd = node.child_pid("rpcd")
-            with connect(node, **({"host": OWN, "source": FAR} if has_namespace else {})) as plain:
+            with connect(node, host=OWN, source=FAR) as plain:
                 assert is_served(ask(node, plain))
                 config.write_text(lines + "OP_CONDUCTOR_RPC_TLS_ALLOW_PLAIN=true\n")
                 node.call("conductor_reload")
                 assert is_served(ask(node, plain)) and is_served(ask_once(node, tls=tls))
                 config.write_text(lines)
                 node.call("conductor_reload")
-                if has_namespace:
-                    support.wait_logged(node, "does not use TLS yet")
-                    assert ask(node, plain)[0] == 403
+                support.wait_logged(node, "does not use TLS yet")
+                assert ask(node, plain)[0] == 403
             check_new_certificates(bin_dir, node, tls)
             c.wait_blocks(2, 20)
             assert node.child_pid("rpcd") == rpcd
-
-
-if __name__ == "__main__":
-    has_namespace = enter_namespace()
-    sys.exit(support.run_cases({"certificates": case_certificates, "clients": case_clients, "turn_on": case_turn_on},
-                               sys.argv))

@@ -1,10 +1,12 @@
-#!/usr/bin/env python3
 """Commits that do not come from the node's own consensus client, and that the conductor must reject."""
 import os
-import sys
 import time
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
 def rejection(node, envelope, **changes):
@@ -16,8 +18,8 @@ def rejection(node, envelope, **changes):
     raise AssertionError(f"{node.name} accepted the block")
 
 
-def future_block(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
+def test_future_block(clusters):
+    with clusters.running(block_time_ms=1000) as c:
         def is_rejected_as_future():
             """If the sequencer commits first, the block is rejected as a conflict instead."""
             lead = c.wait_sequencer()
@@ -31,8 +33,8 @@ def future_block(bin_dir):
         c.wait_blocks(2, 20)
 
 
-def kona_is_spared(bin_dir):
-    with running_cluster(bin_dir, like="kona", block_time_ms=1000, flags=[LONG_ELECTION_TIMEOUT]) as c:
+def test_kona_is_spared(clusters):
+    with clusters.running(like="kona", block_time_ms=1000) as c:
         envelope = c.wait_sequencer().call("conductor_latestUnsafePayload")
         pids = [n.child_pid("op-node") for n in c.nodes]
         assert all(pids)
@@ -40,9 +42,3 @@ def kona_is_spared(bin_dir):
             rejection(n, envelope)
         c.wait_blocks(2, 20)
         assert [n.child_pid("op-node") for n in c.nodes] == pids, "a kona-node was restarted"
-
-
-CASES = {"future_block": future_block, "kona_is_spared": kona_is_spared}
-
-if __name__ == "__main__":
-    sys.exit(run_cases(CASES, sys.argv))

@@ -1,10 +1,11 @@
-#!/usr/bin/env python3
 """op-conductor --check."""
 import re
-import sys
+
+import pytest
 
 from settings_support import conductor
-from support import run_cases
+
+pytestmark = pytest.mark.sanitizers
 
 
 def refused(c, *words, **env):
@@ -14,7 +15,8 @@ def refused(c, *words, **env):
     assert last.startswith("op-conductor: ") and "warning" not in last and all(word in last for word in words), done
 
 
-def valid(bin_dir):
+@pytest.mark.smoke
+def test_valid(bin_dir):
     with conductor(bin_dir) as c:
         assert " --check" in c.run("--help").stdout
         c.write(NODE_COMMAND="sleep 1", NODE_USER="op-conductor-node", L1_RPC="none", LOG_LEVL="info")
@@ -33,7 +35,7 @@ def valid(bin_dir):
     print("a check passes before the first start and beside a conductor, and no variable turns a start into one")
 
 
-def mistakes(bin_dir):
+def test_mistakes(bin_dir):
     with conductor(bin_dir) as c:
         here = f"line 1 of {c.file}"
         for changes, *words in [
@@ -64,7 +66,7 @@ def mistakes(bin_dir):
     print("a check names each mistake, and its line")
 
 
-def contradictions(bin_dir):
+def test_contradictions(bin_dir):
     with conductor(bin_dir) as c:
         for name in "ab":
             (c.dir / name).write_text(name * 64)
@@ -105,7 +107,7 @@ def contradictions(bin_dir):
     print("a check names both of two settings that contradict each other")
 
 
-def certificates(bin_dir):
+def test_certificates(bin_dir):
     with conductor(bin_dir) as c:
         for args in (("init", c.dir), ("issue", "seq-1", c.dir), ("issue", "seq-2", c.dir)):
             done = c.run("pki", *args, program="conductorctl")
@@ -127,8 +129,3 @@ def certificates(bin_dir):
         write("seq-1", "seq-1", RPC_TLS_CERT=c.dir / "seq-1.crt", RPC_TLS_KEY=c.dir / "seq-2.key")
         refused(c, "TLS on the RPC port")
     print("a check refuses the certificates that a start refuses")
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"valid": valid, "mistakes": mistakes, "contradictions": contradictions,
-                        "certificates": certificates}, sys.argv))

@@ -1,14 +1,16 @@
-#!/usr/bin/env python3
 """Settings as people type them, and as Kubernetes adds to them."""
 import re
-import sys
 import textwrap
 
-from settings_support import conductor, wait_for
-from support import run_cases
+import pytest
+
+from settings_support import conductor
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
-def command_lines(bin_dir):
+def test_command_lines(bin_dir):
     with conductor(bin_dir) as c:
         program = c.dir / "op-node"
         program.write_text('#!/bin/sh\nprintf "[%s]" "$@"; echo; exec sleep 60\n')
@@ -16,12 +18,12 @@ def command_lines(bin_dir):
         for quote, end in (("", "\n"), ("'", "\n"), ('"', "\r\n"), ("'", " \r\n")):
             c.write(NODE_COMMAND=f"{quote}{program} \\{end}  --a=1 \\{end}  --b{quote}")
             with c.running():
-                got = wait_for("op-node's output", lambda: re.search(r"\[op-node\] (.*)", c.logged()))[1]
+                got = cl.wait_for(lambda: re.search(r"\[op-node\] (.*)", c.logged()), 30, "op-node's output")[1]
             assert got == "[--a=1][--b]", (quote, end, got)
     print("op-node's command may have several lines")
 
 
-def causes(bin_dir):
+def test_causes(bin_dir):
     with conductor(bin_dir) as c:
         for first, cause in (("export ", "export"), ("\ufeff", "BOM"), ("# the name \\\n", "254")):
             c.write(first, RAFT_SERVER_ID="seq-1")
@@ -33,7 +35,7 @@ def causes(bin_dir):
     print("a line that systemd ignores is named as the cause")
 
 
-def literal_values(bin_dir):
+def test_literal_values(bin_dir):
     with conductor(bin_dir) as c:
         keys = c.dir / "keys"
         expected = ["op_conductor_paused in line 1 sets nothing", "LOG_PID in line 2 sets nothing",
@@ -47,7 +49,7 @@ def literal_values(bin_dir):
         check = c.check()
         assert check.returncode == 0, check
         with c.running(HOME="/nonexistent"):
-            wait_for("a leader", lambda: c.ctl("leader").returncode == 0)
+            cl.wait_for(lambda: c.ctl("leader").returncode == 0, 30, "a leader")
             assert (c.dir / "$HOME/seq-1").is_dir(), "the value was not taken literally"
             for said in (check.stderr, c.logged(), *(c.ctl(word).stderr for word in ("doctor", "settings", "reload"))):
                 assert all(words in said for words in expected), said
@@ -56,7 +58,7 @@ def literal_values(bin_dir):
             assert "--consensus.tls.ca has an indented" in c.ctl("reload").stderr and "has an indented" in c.logged()
             assert "sets nothing" not in c.ctl("doctor").stderr
             (keys / "ca.crt").write_text(ca)
-            wait_for("the corrected file to be read", lambda: "indented" not in c.ctl("settings").stderr)
+            cl.wait_for(lambda: "indented" not in c.ctl("settings").stderr, 30, "the corrected file to be read")
             for words, code, cause in ((("remove", "SEQ-1", "--yes"), 0, "one is called seq-1"),
                                        (("drain", "seq-9"), 1, "no member"),
                                        (("drain", "seq-1\r"), 2, "carriage return")):
@@ -73,7 +75,7 @@ def service(name):
     return {f"OP_CONDUCTOR{name}_{key}": value for key, value in values.items()}
 
 
-def kubernetes(bin_dir):
+def test_kubernetes(bin_dir):
     with conductor(bin_dir) as c:
         injected = {**service(""), **service("_0"), **service("_RPC"), **service("_METRICS")}
         c.write(RPC_PORT=c.dead_port, CONSENSUS_PORT=c.dead_port)
@@ -87,8 +89,3 @@ def kubernetes(bin_dir):
         assert done.stderr.count("Unknown env var") == 2, done
         assert "invalid port" in c.check(OP_CONDUCTOR_RPC_PORT="tcp://0.0.0.0:8545").stderr
     print("the variables of services are no settings, and mistakes still show")
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"command_lines": command_lines, "causes": causes,
-                        "literal_values": literal_values, "kubernetes": kubernetes}, sys.argv))

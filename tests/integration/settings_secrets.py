@@ -1,16 +1,18 @@
-#!/usr/bin/env python3
 """No output shows a key, a password or a token."""
 import contextlib
 import http.server
 import json
 import re
 import subprocess
-import sys
 import threading
 import urllib.request
 
-from settings_support import conductor, wait_for
-from support import run_cases
+import pytest
+
+from settings_support import conductor
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 KEY = "5ec2e7" * 10 + "abcd"
 PASSWORD = "sesame"
@@ -32,7 +34,7 @@ def expect_no_secret(text, *more):
         assert secret not in text, f"{secret} is in: {text}"
 
 
-def mistakes(bin_dir):
+def test_mistakes(bin_dir):
     with conductor(bin_dir) as c:
         for changes in ({"NODE_COMMAND": f'op-node --p2p.sequencer.key={KEY} "--l1'},
                         {"NODE_COMMAND": f"OP_NODE_P2P_SEQUENCER_KEY={KEY} op-node"},
@@ -75,7 +77,7 @@ def refusing_op_node(message=f'Post "https://l1.example/{PROVIDER_KEY}": EOF'):
         server.shutdown()
 
 
-def repeated(bin_dir):
+def test_repeated(bin_dir):
     """Other programs repeat what they were given."""
     with conductor(bin_dir) as c, refusing_op_node(f"invalid API key {PROVIDER_KEY}") as node:
         program, other, block = c.dir / "op-node", KEY[::-1], "0x" + "b10c" * 16
@@ -87,8 +89,8 @@ def repeated(bin_dir):
                 L1_RPC=f"http://{PASSWORD}.localhost:{c.dead_port}")
         with c.running():
             for text in (f"{block} http://a:1,http://b:1", "Request to --l1.rpc failed"):
-                wait_for(text, lambda: text in c.logged())
-            wait_for("the proxy's error", lambda: "invalid API key" in c.ctl("--json", "status").stdout)
+                cl.wait_for(lambda: text in c.logged(), 30, text)
+            cl.wait_for(lambda: "invalid API key" in c.ctl("--json", "status").stdout, 30, "the proxy's error")
             done = c.ctl("add-voter", "b", f"http://a:{PASSWORD}@127.0.0.1:1")
             assert done.returncode != 0, done
             expect_no_secret(outputs_of(c) + done.stdout + done.stderr, other[:12])
@@ -104,7 +106,7 @@ def outputs_of(c):
         return "".join(done.stdout + done.stderr for done in said) + metrics.read().decode() + c.logged()
 
 
-def running(bin_dir):
+def test_running(bin_dir):
     with conductor(bin_dir) as c, refusing_op_node() as node:
         program, secret, nowhere = c.dir / "op-node", c.dir / "jwt.hex", f"user:{PASSWORD}@127.0.0.1:{c.dead_port}"
         program.write_text(OP_NODE)
@@ -117,9 +119,10 @@ def running(bin_dir):
                 WEBSOCKET_SERVER_PORT=0, METRICS_ENABLED="true", METRICS_ADDR="127.0.0.1", METRICS_PORT=0)
         with c.running():
             for text in ('Process ended" process=op-node', "failed to connect to rollup boost"):
-                wait_for(text, lambda: text in c.logged())
-            wait_for("op-node's error", lambda: "l1.example/(hidden)" in c.ctl("--json", "status").stdout)
-            token = wait_for("the token", lambda: re.search(":(\\w{64})@", (c.dir / "op-node.url").read_text()))[1]
+                cl.wait_for(lambda: text in c.logged(), 30, text)
+            cl.wait_for(lambda: "l1.example/(hidden)" in c.ctl("--json", "status").stdout, 30, "op-node's error")
+            token = cl.wait_for(lambda: re.search(":(\\w{64})@", (c.dir / "op-node.url").read_text()),
+                                30, "the token")[1]
             said = outputs_of(c)
             assert f"address unavailable (http://127.0.0.1:{c.dead_port}/(hidden))" in c.ctl("--json", "events").stdout
             expect_no_secret(said, token, KEY[::-1])
@@ -130,7 +133,3 @@ def running(bin_dir):
                                          env={**c.env, "OP_CONDUCTOR_CONFIG": str(c.file)}, timeout=60)
         assert re.fullmatch(rb"\w{64}\n", joined), joined
     print("a running conductor shows no secret, nor those that op-node prints")
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"mistakes": mistakes, "running": running, "repeated": repeated}, sys.argv))

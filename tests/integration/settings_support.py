@@ -5,15 +5,8 @@ import pathlib
 import socket
 import subprocess
 import tempfile
-import time
 
-
-def wait_for(what, condition, timeout=30):
-    end = time.monotonic() + timeout
-    while not (result := condition()):
-        assert time.monotonic() < end, f"waited in vain: {what}"
-        time.sleep(0.02)
-    return result
+import cluster as cl
 
 
 @contextlib.contextmanager
@@ -60,7 +53,8 @@ class Conductor:
         with self.log.open("w") as log, subprocess.Popen([self.bin_dir / "op-conductor", "--config", self.file, *args],
                                                          stdout=log, stderr=log, env={**self.env, **env}) as process:
             try:
-                wait_for("the start", lambda: "OpConductor started" in self.logged() or process.poll() is not None)
+                cl.wait_for(lambda: "OpConductor started" in self.logged() or process.poll() is not None,
+                            30, "the start")
                 assert process.poll() is None, self.logged()
                 yield process
             finally:

@@ -1,11 +1,13 @@
 """What a cluster offers to the programs around it."""
 import http.client
-import os
 import re
 import signal
-import sys
 
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
+
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
 
 
 def get(node, path, method="GET", headers=()):
@@ -23,9 +25,9 @@ def wait_answer(node, path, *wanted, method="GET"):
     cl.wait_for(lambda: get(node, path, method) == wanted, 10, f"{wanted} from {path} of {node.name}")
 
 
-def probes(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000, tokens=True,
-                         flags=[LONG_ELECTION_TIMEOUT, "--rpc.http-body-limit-mb=5"]) as c:
+def test_probes(clusters):
+    with clusters.running(block_time_ms=250, payload_bytes=1000, tokens=True,
+                          flags=["--rpc.http-body-limit-mb=5"]) as c:
         lead = c.wait_sequencer()
         assert get(lead, "/", "POST", {"Content-Length": "5242881"}) == (413, "content length too large (5242881>5242880)\n")
         other = next(n for n in c.nodes if n is not lead)
@@ -47,11 +49,11 @@ def probes(bin_dir):
         assert {get(lead, "/leader")[0] for _ in range(50)} == {503}
 
 
-def hook(bin_dir):
+def test_hook(clusters, monkeypatch):
     command = "echo uid=$(id -u) fds $(ls /proc/self/fd) $(grep CapPrm /proc/self/status) $(env | sort); sleep 20 & exit 3"
-    os.environ["SOME_SECRET"] = "hush"
-    with running_cluster(bin_dir, block_time_ms=250, payload_bytes=1000,
-                         flags=[LONG_ELECTION_TIMEOUT, f"--hook.leader-change={command}"]) as c:
+    monkeypatch.setenv("SOME_SECRET", "hush")
+    with clusters.running(block_time_ms=250, payload_bytes=1000,
+                          flags=[f"--hook.leader-change={command}"]) as c:
         old = c.wait_sequencer()
         for n in c.nodes:
             n.ctl("wait-ready")
@@ -65,9 +67,9 @@ def hook(bin_dir):
         assert re.search("hook failed.*exit_code=3", old.log_text())
 
 
-def hook_after_kill(bin_dir):
+def test_hook_after_kill(clusters):
     """The processes of a hook end with a killed conductor, so that they cannot overtake its next hook."""
-    with running_cluster(bin_dir, payload_bytes=1000, flags=["--hook.leader-change=sleep 25 & echo child=$!; wait"]) as c:
+    with clusters.running(payload_bytes=1000, flags=["--hook.leader-change=sleep 25 & echo child=$!; wait"]) as c:
         node = c.wait_sequencer()
         child = int(cl.wait_for(lambda: re.search(r"\[hook\].*child=(\d+)", node.log_text()), 10, "the hook")[1])
         assert cl.is_running(child)
@@ -78,9 +80,9 @@ def hook_after_kill(bin_dir):
         node.ctl("wait-ready")
 
 
-def priority(bin_dir):
+def test_priority(clusters):
     """Long timeouts give a head start that is enough on a busy machine."""
-    with running_cluster(bin_dir, payload_bytes=1000, flags=["--raft.heartbeat-timeout=1s"]) as c:
+    with clusters.running(payload_bytes=1000) as c:
         first, _, third = c.nodes
 
         def start_preferred(node):
@@ -100,8 +102,3 @@ def priority(bin_dir):
         assert c.wait_sequencer() is first
         third.start()
         third.wait_rpc()
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"probes": probes, "hook": hook, "hook_after_kill": hook_after_kill, "priority": priority},
-                       sys.argv))

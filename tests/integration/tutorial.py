@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs the commands of docs/tutorial.md against a devnet, and compares their output with the page's samples."""
 import re
 import shlex
@@ -7,7 +6,7 @@ import sys
 import tempfile
 import time
 
-from support import ROOT, run_cases
+from support import ROOT
 
 READS = ("status", "doctor", "timeline")
 PATIENCE_S = 60
@@ -51,7 +50,7 @@ def play(devnet, words, sample):
         time.sleep(0.5)
 
 
-def tutorial(bin_dir):
+def test_tutorial(bin_dir):
     steps = read_steps()
     assert len(steps) > 5 and steps[-1][0] == ["packaging/devnet", "stop"], steps
     with tempfile.TemporaryDirectory() as directory, open(f"{directory}/terminal", "w+", encoding="utf-8") as terminal:
@@ -65,7 +64,3 @@ def tutorial(bin_dir):
             process.wait(PATIENCE_S)
         terminal.seek(0)
         assert "the chain is sound" in (text := terminal.read()), text
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"tutorial": tutorial}, sys.argv))

@@ -1,14 +1,15 @@
 """What the supervisor tells systemd: READY=1 once, and WATCHDOG=1 regularly while it runs, but not while it is
 frozen."""
 import os
-import pathlib
 import signal
 import socket
-import sys
-import tempfile
 import time
 
-from support import check_logs, cl, freeze, run_cases
+import pytest
+
+from support import freeze
+
+pytestmark = pytest.mark.sanitizers
 
 LIMIT_S = 1.0
 STILL_S = 2.0
@@ -48,11 +49,10 @@ class Manager:
                 return
 
 
-def watchdog(bin_dir):
-    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, \
-            cl.Cluster(directory, nodes=1, bin_dir=bin_dir) as c:
+def test_watchdog(clusters):
+    with clusters.unstarted(nodes=1) as c:
         node = c.nodes[0]
-        manager = Manager(pathlib.Path(directory) / "notify")
+        manager = Manager(c.dir / "notify")
         try:
             node.start(bootstrap=True)
             assert manager.next_line("READY=1", 30), "it never said that it is ready"
@@ -69,10 +69,5 @@ def watchdog(bin_dir):
             assert manager.next_line("WATCHDOG=1", LIMIT_S), "it does not go on"
             assert node.stop() == 0
             assert manager.next_line("STOPPING=1", 1), "it did not say that it stops"
-            check_logs(c)
         finally:
             manager.close()
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"watchdog": watchdog}, sys.argv))

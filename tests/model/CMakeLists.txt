@@ -1,4 +1,4 @@
-set_property(DIRECTORY PROPERTY LABELS check)
+set_property(DIRECTORY PROPERTY LABELS simulators)
 foreach(model l1_evidence evidence_age undo_rewind failed_commit)
     add_test(NAME model.${model} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run ${model})
 endforeach()

@@ -1,10 +1,4 @@
-#!/usr/bin/env python3
-"""What operators see of L1 endpoints and of a reorg, and that they see no key in a URL: l1_endpoints.py BIN_DIR"""
-import pathlib
-import shutil
-import sys
-import tempfile
-
+"""What operators see of L1 endpoints and of a reorg, and that they see no key in a URL."""
 from queries import cl, get
 
 KEY = "5ec2e7" * 4
@@ -53,16 +47,10 @@ def check_secrecy(c):
         assert not [where for where, text in shown.items() if KEY in text], f"{n.name} shows the key"
 
 
-def main():
-    directory = tempfile.mkdtemp(prefix="op-conductor-l1-endpoints-")
-    with cl.Cluster(directory, bin_dir=pathlib.Path(sys.argv[1]).resolve(), block_time_ms=250, payload_bytes=2000) as c:
+def test_endpoints(clusters):
+    with clusters.unstarted(block_time_ms=250, payload_bytes=2000) as c:
         start(c)
         check_endpoints(c)
         check_evidence(c)
         check_secrecy(c)
         print(c.nodes[0].ctl("status"), c.nodes[0].rewinds()[0]["what"], sep="")
-    shutil.rmtree(directory)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,11 +1,7 @@
-#!/usr/bin/env python3
-"""A conductor shares op-node's WebSocket provider, whose quota runs out and returns: l1_provider.py BIN_DIR"""
+"""A conductor shares op-node's WebSocket provider, whose quota runs out and returns."""
 import contextlib
 import json
-import pathlib
 import socketserver
-import sys
-import tempfile
 import threading
 import time
 import urllib.request
@@ -61,14 +57,9 @@ def check(c, port):
     assert KEY not in log
 
 
-def main():
+def test_quota(clusters):
     server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Provider)
     server.daemon_threads = True
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    with tempfile.TemporaryDirectory(prefix="op-conductor-l1-provider-") as directory:
-        with cl.Cluster(directory, bin_dir=pathlib.Path(sys.argv[1]).resolve(), block_time_ms=500) as c:
-            check(c, server.server_address[1])
-
-
-if __name__ == "__main__":
-    main()
+    with clusters.unstarted(block_time_ms=500) as c:
+        check(c, server.server_address[1])

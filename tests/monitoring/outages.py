@@ -146,9 +146,9 @@ def stalled_clients(s):
 @scenario(sim=["--sequencer.max-safe-lag=15", "--sim=safe_after_blocks=5"])
 def safe_lag_limit(s):
     """The batcher is down. The leader stays and its sequencer is active, but it builds no blocks."""
-    s.switch_all(safe_after_blocks=10**9)
+    s.switch_all(last_batched=s.chain_head())
     s.expect("op-node has reached its limit", "HeadStandsStill", may=STALE_HEADS)
-    s.switch_all(safe_after_blocks=5)
+    s.switch_all(last_batched=0)
 
 
 @scenario()

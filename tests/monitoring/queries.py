@@ -1,20 +1,18 @@
-#!/usr/bin/env python3
-"""Checks the queries of the Grafana dashboard and of the Prometheus alerts against running conductors: queries.py BIN_DIR
+"""Checks the queries of the Grafana dashboard and of the Prometheus alerts against running conductors.
 
-Every metric and label in a query must exist. Every alert must have unit tests and an entry in docs/. If
-Prometheus is installed, it also evaluates every query."""
+Every metric and label in a query must exist. Every alert must have unit tests and an entry in docs/.
+Prometheus must be able to evaluate every query."""
 import contextlib
 import http.client
 import json
-import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.parse
+
+import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
@@ -111,10 +109,10 @@ def check_query(where, expression, known):
     assert not nowhere, f"{where}: by {nowhere}, which none of the metrics has ({expression})"
 
 
-def check_texts(rules):
+def test_texts():
     tested = "".join(path.read_text() for path in (ROOT / "tests/monitoring").glob("*alerts_test.yml"))
     explained = "".join(page.read_text() for page in (ROOT / "docs").rglob("*.md"))
-    for name, _ in rules:
+    for name, _ in alert_rules():
         # Once in the cluster without trouble, once where it fires, once where it does not yet.
         assert len(re.findall(rf"alertname: {name}\b", tested)) >= 3, f"{name} is not tested in alerts_test.yml"
         assert f"`{name}`" in explained, f"no page in docs/ explains {name}"
@@ -137,7 +135,7 @@ def get(port, path):
 
 
 @contextlib.contextmanager
-def prometheus(nodes, directory):
+def prometheus(program, nodes, directory):
     """A Prometheus that scrapes the nodes every second; its port."""
     port = cl.free_ports(1)[0]
     config = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(ALERTS)],
@@ -145,7 +143,7 @@ def prometheus(nodes, directory):
                                   "static_configs": [{"targets": [f"127.0.0.1:{n.metrics_port}" for n in nodes]}]}]}
     (directory / "prometheus.yml").write_text(json.dumps(config))  # JSON is YAML
     with open(directory / "prometheus.log", "wb") as log:
-        process = subprocess.Popen(["prometheus", f"--config.file={directory / 'prometheus.yml'}", f"--web.listen-address=127.0.0.1:{port}",
+        process = subprocess.Popen([program, f"--config.file={directory / 'prometheus.yml'}", f"--web.listen-address=127.0.0.1:{port}",
                                     f"--storage.tsdb.path={directory / 'tsdb'}"], stdout=log, stderr=log)
     try:
         yield port
@@ -167,8 +165,8 @@ def is_answering(port):
         return False
 
 
-def evaluate(cluster, rules, queries, directory):
-    with prometheus(cluster.nodes, directory) as port:
+def evaluate(program, cluster, rules, queries, directory):
+    with prometheus(program, cluster.nodes, directory) as port:
         cl.wait_for(lambda: is_answering(port), 30, "Prometheus")
         time.sleep(5)  # rates need some samples
         for where, expression in queries:
@@ -183,30 +181,24 @@ def evaluate(cluster, rules, queries, directory):
     print(f"Prometheus evaluated {len(queries)} queries and {len(rules)} alerts")
 
 
-def main(argv):
-    rules, queries = alert_rules(), dashboard_queries()
-    check_texts(rules)
-    os.environ.setdefault("ASAN_OPTIONS", "exitcode=99:detect_leaks=1")
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="op-conductor-monitoring-"))
-    with MeteredCluster(directory, bin_dir=pathlib.Path(argv[1]), block_time_ms=500, flashblocks=True,
-                        flags=["--raft.snapshot-interval=1s"]) as c:
+@pytest.fixture
+def c(clusters):
+    with clusters.unstarted(MeteredCluster, block_time_ms=500, flashblocks=True, flags=["--raft.snapshot-interval=1s"]) as c:
         c.start()
         c.form()
         c.wait_blocks(2, 30)
-        known = {}
-        for n in c.nodes:
-            for name, labels in exposed(exposition.parse(get(n.metrics_port, "/metrics"))).items():
-                known.setdefault(name, set()).update(labels)
-        for where, expression in rules + queries:
-            check_query(where, expression, known)
-        print(f"{len(queries)} queries of the dashboard and {len(rules)} alerts name what {len(known)} metrics expose")
-        if shutil.which("prometheus"):
-            evaluate(c, rules, queries, directory)
-        else:
-            print("Prometheus is not installed: the queries were not evaluated")
-    shutil.rmtree(directory)
-    return 0
+        yield c
 
 
-if __name__ == "__main__":
-    sys.exit(main(sys.argv))
+@pytest.mark.smoke
+def test_names(c):
+    known = {}
+    for n in c.nodes:
+        for name, labels in exposed(exposition.parse(get(n.metrics_port, "/metrics"))).items():
+            known.setdefault(name, set()).update(labels)
+    for where, expression in alert_rules() + dashboard_queries():
+        check_query(where, expression, known)
+
+
+def test_evaluation(c, prometheus_program):
+    evaluate(prometheus_program("prometheus"), c, alert_rules(), dashboard_queries(), c.dir)

@@ -1,10 +1,11 @@
-#!/usr/bin/env python3
 """Checks with promtool all the alerts that a situation raises. alerts_test.yml tests one alert at a time."""
 import json
 import pathlib
 import subprocess
-import sys
-import tempfile
+
+import pytest
+
+from report import as_id
 
 RULES = pathlib.Path(__file__).resolve().parents[2] / "packaging/prometheus/op-conductor-alerts.yml"
 OP_NODE, PEER = ',worker="op-node"', ',server="b"'
@@ -129,17 +130,8 @@ SITUATIONS = [
 ]
 
 
-def passes(test):
-    with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
-        json.dump({"rule_files": [str(RULES)], "evaluation_interval": test["interval"], "tests": [test]}, file)
-        file.flush()
-        done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=600)
-    if done.returncode != 0:
-        print(f"{test['name']}: {done.stdout}{done.stderr}")
-    return done.returncode == 0
-
-
-if __name__ == "__main__":
-    passed = sum(map(passes, SITUATIONS))
-    print(f"{passed} of {len(SITUATIONS)} situations raise the expected alerts")
-    sys.exit(passed != len(SITUATIONS))
+@pytest.mark.parametrize("test", SITUATIONS, ids=lambda test: as_id(test["name"]))
+def test_situation(test, tmp_path, prometheus_program):
+    file = tmp_path / "test.yml"
+    file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": test["interval"], "tests": [test]}))
+    assert subprocess.run([prometheus_program("promtool"), "test", "rules", file]).returncode == 0

@@ -4,7 +4,6 @@ import contextlib
 import importlib
 import json
 import math
-import os
 import shutil
 import subprocess
 import sys
@@ -25,9 +24,8 @@ cl.ports_given = collections.deque()
 
 class Prometheus:
     def __init__(self, directory):
-        subprocess.run([ROOT / "tests/monitoring/get-promtool", "prometheus"], check=True, timeout=300)
-        self.program = shutil.which("prometheus", path=f"{os.environ['PATH']}:{ROOT / 'build/tools'}")
-        assert self.program, "this test needs Prometheus"
+        self.program = subprocess.check_output([ROOT / "tests/monitoring/get-promtool", "prometheus"], text=True,
+                                               timeout=300).strip()
         self.dir, [self.port] = directory, cl.free_ports(1)
         (directory / "targets").mkdir(parents=True)
         discovery = {"files": ["targets/*.json"], "refresh_interval": f"{INTERVAL_S}s"}

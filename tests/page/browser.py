@@ -10,6 +10,8 @@ import subprocess
 import tempfile
 import time
 
+import cluster as cl
+
 PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 
@@ -91,11 +93,7 @@ class Page:
 
     def wait(self, expression, timeout, what):
         """Waits until the expression is true."""
-        start = time.monotonic()
-        while not self.run(expression):
-            if time.monotonic() - start > timeout:
-                raise TimeoutError(f"{what}: not within {timeout} s")
-            time.sleep(0.02)
+        cl.wait_for(lambda: self.run(expression), timeout, what)
 
     def look_like(self, width, height, scheme="light", scale=1, mobile=False):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=scale, mobile=mobile)

@@ -1,26 +1,24 @@
-#!/usr/bin/env python3
-"""The status page of real nodes: status_page.py BIN_DIR surface|waiting|browser|states|with_tokens
-
-surface: checks the HTTP answers: headers, what the script asks for, and the flag that turns the page off.
-waiting: checks what the page, status and doctor say of a leader that stands at its limit on the safe lag.
-browser: checks the page in a headless Chromium, with and without JavaScript. Skipped if there is no Chromium.
-states: the same browser, on a phone, through a drain, a halt and the loss of the majority.
-with_tokens: the same browser, with a conductor that asks for tokens."""
+"""The status page of real nodes, over HTTP and in a headless Chromium."""
 import http.client
 import json
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
-import browser
-from support import LONG_ELECTION_TIMEOUT, cl, run_cases, running_cluster
+import pytest
 
-SKIPPED = 77  # as CMakeLists.txt tells ctest
+import browser
+from support import cl
+
+pytestmark = pytest.mark.sanitizers
+
 EVIL = "<marquee>\"'&lt;"  # an allowed name of a server that looks like markup
+
+
+@pytest.fixture
+def chromium():
+    return browser.find_program() or pytest.skip("Chromium is missing: run packaging/install-deps --tests")
 
 
 def get(node, path, accept, timeout=5):
@@ -81,26 +79,26 @@ def check_off(node):
     assert get(node, "/status.json", None)[::2] == (404, "404 page not found\n")
 
 
-def surface(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, flags=[LONG_ELECTION_TIMEOUT]) as c:
+@pytest.mark.smoke
+def test_surface(clusters):
+    """The headers, what the script asks for, and the flag that turns the page off."""
+    with clusters.running(block_time_ms=500) as c:
         leader = c.leader()
         check_headers(leader)
         check_status(c, leader)
         check_off(next(n for n in c.nodes if n is not leader))
 
 
-def waiting(bin_dir):
-    with running_cluster(bin_dir, block_time_ms=500, sim_extra=("--sequencer.max-safe-lag=15",),
-                         flags=[LONG_ELECTION_TIMEOUT]) as c:
-        for node in c.nodes:
-            node.node_call("sim_set", {"safe_after_blocks": 10**9})
+def test_waiting(clusters):
+    """What the page, status and doctor say of a leader that has reached its maximum safe lag."""
+    with clusters.running(block_time_ms=500, sim_extra=("--sequencer.max-safe-lag=15", "--sim=last_batched=1")) as c:
         leader = cl.wait_for(lambda: (n := c.leader()) and n.status()["waits_for"] == "safe_head" and n, 40, "the limit")
         told = json.loads(get(leader, "/status.json", None)[2])
         assert told["level"] == "bad" and "has reached --sequencer.max-safe-lag" in told["verdict"], told
         assert "waits for      the safe head" in leader.ctl("status")
         assert "The safe head is 15 blocks behind" in leader.ctl("doctor", code=4)
         for node in c.nodes:
-            node.node_call("sim_set", {"safe_after_blocks": 2})
+            node.node_call("sim_set", {"last_batched": 0})
         cl.wait_for(lambda: leader.status()["waits_for"] is None, 20, "the end of the wait")
 
 
@@ -268,12 +266,9 @@ def fits_a_phone(page):
     assert hidden <= 0, f"{hidden} pixels of the members are cut off on a phone of 400"
 
 
-def in_browser(bin_dir):
-    program = browser.find_program()
-    if program is None:
-        print("skipped: no Chromium here; packaging/install-deps --tests installs chromium-headless-shell where Debian has it")
-        sys.exit(SKIPPED)
-    with running_cluster(bin_dir, block_time_ms=500, flashblocks=True) as c, browser.chromium(program) as page:
+def test_browser(clusters, chromium):
+    """The page with and without JavaScript."""
+    with clusters.running(block_time_ms=500, flashblocks=True) as c, browser.chromium(chromium) as page:
         watched = c.nodes[1]
         page.look_like(1200, 900)
         follow_a_transfer(c, page, watched)
@@ -371,11 +366,10 @@ def lose_the_majority(c, page, leader):
     page.wait("!document.querySelector('main.stale')", 20, "the node's return")
 
 
-def states(bin_dir):
-    program = browser.find_program()
-    if program is None:
-        sys.exit(SKIPPED)
-    with running_cluster(bin_dir, block_time_ms=500) as c, browser.chromium(program) as page:
+@pytest.mark.production_timing
+def test_states(clusters, chromium):
+    """The page on a phone, through a drain, a halt and the loss of the quorum."""
+    with clusters.running(block_time_ms=500) as c, browser.chromium(chromium) as page:
         leader = c.leader()
         page.load(f"http://127.0.0.1:{leader.rpc_port}/")
         many_long_names(page, leader)
@@ -384,12 +378,9 @@ def states(bin_dir):
         c.wait_blocks(2, 30)
 
 
-def with_tokens(bin_dir):
+def test_with_tokens(clusters, chromium):
     """A browser logs in with the token for reading, and then shows the page."""
-    program = browser.find_program()
-    if program is None:
-        sys.exit(SKIPPED)
-    with running_cluster(bin_dir, nodes=1, block_time_ms=500, tokens=True) as c, browser.chromium(program) as page:
+    with clusters.running(nodes=1, block_time_ms=500, tokens=True) as c, browser.chromium(chromium) as page:
         node = c.nodes[0]
         env = {**os.environ, "OP_CONDUCTOR_RPC_JWT_SECRET": str(c.dir / "jwt.hex")}
         token = subprocess.run([c.bin_dir / "conductorctl", "token", "read"], env=env, check=True, capture_output=True,
@@ -400,8 +391,3 @@ def with_tokens(bin_dir):
         page.load(f"http://any:{token}@127.0.0.1:{node.rpc_port}/")
         page.wait(f"{VERDICT}.startsWith({(node.name + ' leads')!r})", 10, "the verdict")
         assert not page.complaints, page.complaints
-
-
-if __name__ == "__main__":
-    sys.exit(run_cases({"surface": surface, "waiting": waiting, "browser": in_browser, "states": states,
-                        "with_tokens": with_tokens}, sys.argv))

@@ -29,7 +29,7 @@ endforeach()
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.
 get_directory_property(campaigns TESTS)
-set_tests_properties(${campaigns} PROPERTIES LABELS check TIMEOUT 3600)
+set_tests_properties(${campaigns} PROPERTIES LABELS simulators TIMEOUT 3600)
 if(OC_SANITIZE) # tests/run does not need them, and tests/check builds the target `simulators`
   set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL TRUE)
 endif()

@@ -1,4 +1,4 @@
-"""Runs builds and ctest as child processes, reports their progress, and leaves no process behind."""
+"""Runs builds, ctest and pytest as child processes, reports their progress, and leaves no process behind."""
 import contextlib
 import ctypes
 import os
@@ -29,10 +29,19 @@ def report(text):
 
 
 def children_of(pid):
-    try:
-        return [int(word) for word in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_bytes().split()]
-    except (FileNotFoundError, ProcessLookupError):
-        return []
+    """Each thread has its own list of children."""
+    found = []
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                found += map(int, (thread / "children").read_bytes().split())
+    return found
+
+
+def become_subreaper():
+    """Makes this process the parent of each descendant whose own parent has exited."""
+    if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1), 0, 0, 0) != 0:
+        raise OSError(ctypes.get_errno(), "cannot become a subreaper")
 
 
 def interrupt_group(leader):
@@ -45,7 +54,6 @@ class Job:
 
     def __init__(self, title, *command, **variables):
         self.title = title
-        report(title)
         self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                         stderr=subprocess.STDOUT, encoding="utf-8", errors="replace",
                                         start_new_session=True, env={**os.environ, **variables})
@@ -68,8 +76,13 @@ class Job:
             interrupt_group(self.process.pid)
 
     def wait(self):
-        """Returns whether the command succeeded."""
-        return wait_first(self).process.returncode == 0
+        """Returns whether the command succeeded. Meanwhile, it reaps the orphans of tests, as init would."""
+        while self.process.returncode is None:
+            pid, status = os.wait()
+            if pid in running:
+                running.pop(pid).process.returncode = os.waitstatus_to_exitcode(status)
+        self.reader.join(CLEANUP_S)
+        return self.process.returncode == 0
 
 
 class Build(Job):
@@ -87,27 +100,24 @@ class Build(Job):
 
 
 class Tests(Job):
-    """Runs ctest. A long test can describe its own progress in the file $OC_PROGRESS_DIR/TEST_NAME."""
+    """Runs ctest or pytest. A long test can describe its own progress in the file $OC_PROGRESS_DIR/TEST_NAME."""
 
-    def __init__(self, title, count, progress_dir, *command):
+    def __init__(self, title, count, progress_dir, *command, **variables):
         self.count, self.done, self.started = count, 0, {}
-        self.progress_dir = pathlib.Path(progress_dir)
-        super().__init__(title, *command, OC_PROGRESS_DIR=progress_dir, OC_OWN_SESSION="1")
+        self.progress_dir = progress_dir
+        report(f"{title}: {count} {'test' if count == 1 else 'tests'}")
+        super().__init__(title, *command, OC_PROGRESS_DIR=str(progress_dir), **variables)
 
     def interrupt(self):
-        """Most tests have left ctest's session: see OC_OWN_SESSION in tests/devnet/cluster.py."""
+        """With OC_OWN_SESSION, the C tests and the workers of pytest have left the job's session."""
         tests = children_of(self.process.pid)
         super().interrupt()
         for pid in tests:
             interrupt_group(pid)
 
-    def handle(self, line):
-        if start := re.fullmatch(r" +Start +\d+: (\S+)", line):
-            self.started[start[1]] = time.monotonic()
-            return
-        if (result := re.match(r" *\d+/\d+ Test +#\d+: (\S+)", line)) and self.started.pop(result[1], None):
+    def note_end(self, name):
+        if self.started.pop(name, None):
             self.done += 1
-        write(line)
 
     def describe(self, name, since):
         note = self.progress_dir / name
@@ -120,16 +130,33 @@ class Tests(Job):
         return f"{self.done} of {self.count} done; running {', '.join(tests[:3])}{more}"
 
 
-def wait_first(*jobs):
-    """Returns the first of these jobs to exit. Meanwhile, it reaps the orphans of tests, as init would."""
-    while True:
-        for job in jobs:
-            if job.process.returncode is not None:
-                job.reader.join(CLEANUP_S)
-                return job
-        pid, status = os.wait()
-        if pid in running:
-            running.pop(pid).process.returncode = os.waitstatus_to_exitcode(status)
+class Ctest(Tests):
+    def handle(self, line):
+        if start := re.fullmatch(r" +Start +\d+: (\S+)", line):
+            self.started[start[1]] = time.monotonic()
+            return
+        if result := re.match(r" *\d+/\d+ Test +#\d+: (\S+)", line):
+            self.note_end(result[1])
+            if re.search(r" Passed +[\d.]+ sec$", line):
+                return
+        write(line)
+
+
+class Pytest(Tests):
+    is_reporting = False  # Whether the last test has ended, so that all further lines are part of the report.
+
+    def handle(self, line):
+        self.is_reporting = self.is_reporting or re.match(r"=+ (?!test session starts)", line) is not None
+        if self.is_reporting:
+            write(line)
+        elif start := re.fullmatch(r"(tests/\S+\.py::\S+) *", line):
+            self.started[start[1]] = time.monotonic()
+        elif result := re.match(r"\[gw\d+\] \[ *\d+%\] ([A-Z]+) (\S+)", line):
+            self.note_end(result[2])
+            if result[1] != "PASSED":
+                write(f"{result[1]} {result[2]}")
+        elif not re.match(r"=+ test session starts|\[?gw\d|scheduling tests|(created: )?\d\S* workers?|\s*$", line):
+            write(line)
 
 
 def report_progress():
@@ -169,8 +196,7 @@ def on_stop_signal(number, _frame):
 @contextlib.contextmanager
 def supervised():
     """Nodes of test clusters run in their own sessions, out of reach of Ctrl-C. As a subreaper, we inherit them."""
-    if ctypes.CDLL(None, use_errno=True).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1), 0, 0, 0) != 0:
-        raise OSError(ctypes.get_errno(), "cannot become a subreaper")
+    become_subreaper()
     for number in STOP_SIGNALS:
         signal.signal(number, on_stop_signal)
     threading.Thread(target=report_progress, daemon=True).start()

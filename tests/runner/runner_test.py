@@ -1,33 +1,70 @@
 #!/usr/bin/env python3
-"""Tests tests/run, tests/check and .ci/run on a miniature CMake project."""
+"""Tests tests/run, tests/check, .ci/run and the fixtures of pytest on a miniature project."""
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import signal
 import subprocess
 import tempfile
 import unittest
 
+import catalog
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COPIED = (".ci/run", "CMakePresets.json", "tests/run", "tests/check", "tests/in-background", "tests/runner/main.py",
-          "tests/runner/jobs.py", "tests/runner/skips.py", "tests/allowed_skips.toml")
-# Each test records that it ran, and then runs NAME.sh if that file exists.
+COPIED = (".ci/run", "CMakePresets.json", "pytest.ini", "tests/run", "tests/check", "tests/in-background",
+          "tests/conftest.py", "tests/allowed_skips.toml", "tests/unit/select_case.c")
+# Each test records that it ran. One of ctest then runs NAME.sh if that file exists.
 PROJECT = """cmake_minimum_required(VERSION 3.25)
-project(miniature NONE)
+project(miniature C)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 enable_testing()
 add_custom_target(program ALL test ! -e ${CMAKE_BINARY_DIR}/broken)
-foreach(name plain labelled quiet unit lint quiet_lint)
-  add_test(NAME ${name} COMMAND sh -c "echo ${name} >> ran && test ! -e ${name}.sh || sh ${name}.sh"
+add_custom_target(simulators)
+foreach(name plain cluster live linters simulators)
+  add_test(NAME ctest.${name} COMMAND sh -c "echo ${name} >> ran && test ! -e ${name}.sh || sh ${name}.sh"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(ctest.${name} PROPERTIES LABELS ${name} SKIP_RETURN_CODE 77)
 endforeach()
-set_tests_properties(plain lint PROPERTIES SKIP_RETURN_CODE 77)
-set_tests_properties(labelled PROPERTIES LABELS unchecked)
-set_tests_properties(quiet PROPERTIES LABELS quiet)
-set_tests_properties(unit PROPERTIES LABELS no_cluster)
-set_tests_properties(lint PROPERTIES LABELS check)
-set_tests_properties(quiet_lint PROPERTIES LABELS "quiet;no_cluster;check")
 """
-TESTS, CHECKS = ["labelled", "plain", "quiet", "unit"], ["lint", "quiet_lint"]
+PYTHON_TESTS = """import pytest
+
+@pytest.fixture(autouse=True)
+def record(request):
+    with open("ran", "a") as file:
+        file.write(request.node.name.removeprefix("test_") + "\\n")
+
+@pytest.mark.smoke
+def test_smoke(): pass
+def test_unmarked(shared_clusters): pass
+@pytest.mark.production_timing
+def test_failover(): pass
+@pytest.mark.alone
+def test_flood(): pass
+@pytest.mark.smoke
+@pytest.mark.nightly
+def test_long(): pass
+@pytest.mark.parametrize("cell", ["a.b", pytest.param("a.c", marks=pytest.mark.nightly)])
+def test_cell(cell): pass
+"""
+UNIT_TEST = """#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <cmocka.h>
+static void is_right(void **state) { assert_int_equal(system("echo is_right >> ../../ran"), 0); }
+static void is_wrong(void **state) { assert_int_equal(system("echo is_wrong >> ../../ran"), 1); }
+static void crashes(void **state) { _Exit(1); }
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(is_right), cmocka_unit_test(is_wrong),
+                                       cmocka_unit_test(crashes)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+"""
+RUN, NIGHTLY = ["cluster", "plain", "smoke"], ["cell[a.c]", "long"]
+CHECK = ["cell[a.b]", "failover", "flood", "linters", "live", "simulators", "unmarked"]
 
 
 class RunnerTest(unittest.TestCase):
@@ -35,8 +72,12 @@ class RunnerTest(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="op-conductor-test-")))
         for name in COPIED:
             shutil.copy(ROOT / name, self.write(name, ""))
+        for folder in ("tests/runner", "tests/devnet"):
+            shutil.copytree(ROOT / folder, self.root / folder)
         self.write("packaging/install-deps", "#!/bin/sh\n").chmod(0o755)
         self.write("CMakeLists.txt", PROJECT)
+        self.write("tests/new_suite/marked.py", PYTHON_TESTS)
+        (self.root / "tmp").mkdir()
 
     def write(self, name, text):
         path = self.root / name
@@ -47,54 +88,137 @@ class RunnerTest(unittest.TestCase):
     def expect(self, code, names, command, *arguments):
         ran = self.write("ran", "")
         done = subprocess.run([self.root / command, *arguments], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, timeout=120, env={**os.environ, "CI": ""})
+                              text=True, timeout=240, env={**os.environ, "CI": "", "TMPDIR": str(self.root / "tmp")})
         self.assertEqual((done.returncode, sorted(ran.read_text().split())), (code, sorted(names)), done.stdout)
         return done.stdout
 
+    def named_failures(self, output):
+        return [shlex.split(name)[0] for name in re.findall(r"^FAILED: tests/run (.*)", output, re.M)]
+
     def test_each_test_belongs_to_one_command(self):
-        self.expect(0, CHECKS, "tests/check")
-        self.expect(0, TESTS, "tests/run")
+        self.expect(0, RUN, "tests/run")
+        self.expect(0, CHECK, "tests/check")
+        self.expect(0, NIGHTLY, "tests/check", "--nightly")
 
-    def test_filters(self):
-        self.expect(0, ["plain"], "tests/run", "^pl")
-        self.assertIn("Use tests/check 'lint'", self.expect(1, [], "tests/run", "lint"))
-        self.assertIn("nothing in tests/check matches", self.expect(1, [], "tests/check", "typo"))
+    def test_the_hosted_workflow_runs_every_stage(self):
+        tests = catalog.list_ctest(ROOT / "build/asan") + catalog.list_pytest()
+        wanted = {"tests/run", *(f"tests/check --stage {test.stage}" for test in tests if test.command == "check")}
+        listed = re.findall(r"^ +- (tests/.*)", (ROOT / ".github/workflows/ci.yml").read_text(), re.M)
+        self.assertEqual(set(listed), wanted)
+        self.expect(0, ["failover", "live"], "tests/check", "--stage", "production")
 
-    def test_ci_runs_everything_and_reports_any_failure(self):
-        for name in ("quiet", "plain", "unit", "lint"):
-            script = self.write(f"{name}.sh", "echo the reason; exit 1")
-            self.assertIn("the reason", self.expect(1, TESTS + CHECKS, ".ci/run"))
-            script.unlink()
+    def test_names(self):
+        self.expect(0, ["failover", "linters", "long", "cell[a.c]", "unmarked", "plain"], "tests/run", "failover",
+                    "ctest.linters", "test_long", "a.c", "tests/new_suite/marked.py::test_unmarked@marked", r"t\.pl")
+        listed = self.expect(0, [], "tests/run", "--list", "tests/new_suite/").split()
+        self.assertEqual(len(listed), 5, "a folder means all its tests but the nightly ones")
+        self.assertIn("no test is named 'typo['", self.expect(1, [], "tests/run", "smoke", "typo["))
+
+    def test_one_case_of_a_unit_test(self):
+        self.write("sample_test.c", UNIT_TEST)
+        self.write("CMakeLists.txt", PROJECT + "add_executable(sample sample_test.c tests/unit/select_case.c)\n"
+                   "target_link_libraries(sample cmocka)\nadd_test(NAME unit.sample COMMAND sample)\n")
+        failed = self.named_failures(self.expect(1, ["is_right", "is_wrong"], "tests/run", "unit.sample"))
+        self.assertEqual(failed, ["unit.sample::is_wrong", "unit.sample::crashes"])
+        self.expect(1, ["is_wrong"], "tests/run", failed[0])
+        self.expect(0, ["is_right"], "tests/run", "is_right")
+        self.assertIn("unit.sample has no case typo", self.expect(1, [], "tests/run", "unit.sample::typo"))
+
+    def test_ci_runs_everything_and_names_each_failure(self):
+        self.write("plain.sh", "echo the reason; exit 1")
+        output = self.expect(1, RUN + CHECK, ".ci/run")
+        self.assertEqual((self.named_failures(output), "the reason" in output), (["ctest.plain"], True))
+        self.write("plain.sh", "")
+        self.write("tests/new_suite/more.py", "import os\ndef test_ends_its_worker(): os._exit(0)\n")
+        output = self.expect(1, RUN + CHECK, ".ci/run")
+        self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_ends_its_worker"])
 
     def test_a_skip_fails_only_in_ci(self):
-        scripts = {"echo skipped: no browser; exit 77": "no browser",
-                   "exit 77": "the test gave no reason",
-                   "seq 2000; echo skipped: one part; seq 2000": "one part",
-                   "echo '[  SKIPPED ] one_case'; echo '[  SKIPPED ] 1 test(s), listed below:'": "one_case"}
-        for script, text in scripts.items():
-            self.write("plain.sh", script)
-            self.assertIn(f"skipped in plain: {text}\n", self.expect(0, ["plain"], "tests/run", "plain"))
-            self.assertIn(f"skipped in plain: {text}\n   FAILED", self.expect(1, TESTS + CHECKS, ".ci/run"))
+        scripts = {"plain": ("echo skipped: no browser; exit 77", "no browser"),
+                   "cluster": ("exit 77", "the test gave no reason"),
+                   "live": ("seq 2000; echo skipped: one part; seq 2000", "one part"),
+                   "linters": ("echo '[  SKIPPED ] one_case'; echo '[  SKIPPED ] 1 test(s), listed:'", "one_case")}
+        for name, (script, _) in scripts.items():
+            self.write(f"{name}.sh", script)
+        self.write("tests/new_suite/more.py", "import pytest\ndef test_whole(): pytest.skip('no tool')\n"
+                                              "def test_part(): print('skipped: no root')\n")
+        skips = {**{f"ctest.{name}": text for name, (_, text) in scripts.items()},
+                 "tests/new_suite/more.py::test_whole": "no tool", "tests/new_suite/more.py::test_part": "no root"}
+        by_hand, in_ci = self.expect(0, scripts, "tests/run", *skips), self.expect(1, RUN + CHECK, ".ci/run")
+        for name, text in skips.items():
+            self.assertIn(f"skipped in {name}: {text}\n", by_hand)
+            self.assertIn(f"FAILED: CI must not skip {name} ({text})", in_ci)
 
     def test_ci_accepts_only_the_listed_skip(self):
-        self.write("tests/allowed_skips.toml", '[[skip]]\ntest = "lint"\ntext = "no tool"\nreason = "It is rare."')
-        self.write("lint.sh", "echo skipped: no tool; exit 77")
-        self.assertIn("It is rare.", self.expect(0, TESTS + CHECKS, ".ci/run"))
-        self.write("lint.sh", "echo skipped: no root; exit 77")
-        self.expect(1, TESTS + CHECKS, ".ci/run")
+        self.write("tests/allowed_skips.toml", '[[skip]]\ntest = "ctest.live"\ntext = "no tool"\nreason = "It is rare"')
+        self.write("live.sh", "echo skipped: no tool; exit 77")
+        self.assertIn("It is rare", self.expect(0, RUN + CHECK, ".ci/run"))
+        self.write("live.sh", "echo skipped: no root; exit 77")
+        self.expect(1, RUN + CHECK, ".ci/run")
+
+    def test_a_leftover_process_fails_its_test(self):
+        self.write("tests/new_suite/more.py",
+                   "import os\ndef test_leaks(): os.system('setsid sleep 200 & echo $! > pid')\n"
+                   "def test_kills(): os.system('sleep 200 & kill $!')\n")
+        output = self.expect(1, [], "tests/run", "tests/new_suite/more.py")
+        self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_leaks"])
+        self.assertIn(f"{(self.root / 'pid').read_text().strip()}: sleep 200", output)
+
+    def test_a_failure_explains_itself_and_keeps_its_files(self):
+        self.write("tests/new_suite/more.py", """import pytest
+def log_an_election(clusters):
+    with clusters.unstarted(nodes=1) as c:
+        c.nodes[0].dir.mkdir()
+        c.nodes[0].log_path.write_text('msg="Elected as leader" term=2 cause="b went silent"')
+        return [flag for flag in c.nodes[0].command() if "heartbeat" in flag]
+def test_fails(clusters):
+    assert len(log_an_election(clusters)) + 40 == 42
+@pytest.mark.production_timing
+def test_passes(clusters):
+    assert not log_an_election(clusters)
+""")
+        output = self.expect(1, [], "tests/run", "tests/new_suite/more.py")
+        self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_fails"])
+        [kept] = (self.root / "tmp").glob("op-conductor-test-*")
+        for text in ("(1 + 40) == 42", 'sequencer-1: msg="Elected as leader" term=2 cause="b went', f"kept in {kept}"):
+            self.assertIn(text, output)
+
+    def test_namespaces(self):
+        if subprocess.run(["unshare", "--map-current-user", "--net", "true"]).returncode != 0:
+            return print("skipped: this test needs namespaces")
+        self.write("tests/new_suite/more.py", f"""import os, pytest
+pytestmark = pytest.mark.namespaces("net")
+def test_is_inside(): assert os.readlink("/proc/self/ns/net") != "{os.readlink('/proc/self/ns/net')}"
+def test_fails(): assert 6 * 9 == 42
+def test_skips(): pytest.skip("no tool")
+""")
+        output = self.expect(1, [], "tests/run", "tests/new_suite/more.py")
+        self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_fails"])
+        self.assertIn("(6 * 9) == 42", output)
+        self.assertIn("skipped in tests/new_suite/more.py::test_skips", output)
+
+    def test_a_file_that_cannot_be_imported(self):
+        self.write("tests/new_suite/more.py", "import no_such_module")
+        self.assertIn("No module named 'no_such_module'", self.expect(1, [], "tests/run"))
 
     def test_failed_build(self):
         self.write("build/asan/broken", "")
-        self.assertIn("building asan failed", self.expect(1, [], "tests/run", "plain"))
+        self.assertIn("building asan failed", self.expect(1, [], "tests/run", "ctest.plain"))
 
     def test_progress_and_interrupt(self):
-        self.write("plain.sh", 'setsid sleep 200 & echo $! > pid; printf "1 of 2" > "$OC_PROGRESS_DIR/plain"; wait')
-        with subprocess.Popen([self.root / "tests/run", "plain"], stdout=subprocess.PIPE, text=True) as runner:
-            progress = next((line for line in runner.stdout if "s, 1 of 2)" in line), "")
+        self.write("plain.sh", 'setsid sleep 200 & echo $! > pid; printf "1 of 2" > $OC_PROGRESS_DIR/ctest.plain; wait')
+        self.write("tests/new_suite/more.py",
+                   "import os\ndef test_waits(): os.system('setsid sleep 200 & echo $! > other_pid; wait')\n")
+        wanted = {"0 of 1 done; running ctest.plain", "1 of 2)", "1 of 2 done; running tests/new_suite/more.py::test_w"}
+        with subprocess.Popen([self.root / "tests/run", "ctest.plain", "waits", "smoke"], stdout=subprocess.PIPE,
+                              text=True) as runner:
+            for line in runner.stdout:
+                if not (wanted := {text for text in wanted if text not in line}):
+                    break
             runner.send_signal(signal.SIGINT)
-            self.assertEqual(runner.wait(60), 130)
-        self.assertIn("0 of 1 done; running plain", progress)
-        self.assertFalse(pathlib.Path("/proc", (self.root / "pid").read_text().strip()).exists())
+            self.assertEqual((runner.wait(60), wanted), (130, set()))
+        for name in ("pid", "other_pid"):
+            self.assertFalse(pathlib.Path("/proc", (self.root / name).read_text().strip()).exists())
 
 
 if __name__ == "__main__":

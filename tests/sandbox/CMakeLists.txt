@@ -7,16 +7,3 @@ foreach(worker consensus healthd rpcd relay)
   set_target_properties(captured-${worker} PROPERTIES OUTPUT_NAME op-conductor-${worker}
                         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/captured)
 endforeach()
-
-if(NOT BUILD_TESTING)
-  return()
-endif()
-# Sanitizers do not work with all limits. Instead, use the release build, which tests/run makes first.
-set(build ${CMAKE_BINARY_DIR})
-if(OC_SANITIZE)
-  set(build ${CMAKE_SOURCE_DIR}/build/release)
-endif()
-add_custom_target(sandbox.captured_workers DEPENDS op-conductor captured-consensus captured-healthd captured-rpcd captured-relay)
-add_test(NAME sandbox.captured_workers
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/captured_workers.py ${build})
-set_tests_properties(sandbox.captured_workers PROPERTIES TIMEOUT 60 SKIP_RETURN_CODE 77 ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""What an attacker reaches who has taken over a worker: captured_workers.py BUILD_DIR
+"""What an attacker reaches who has taken over a worker.
 
 Starts op-conductor with workers that attack (attacks.c), once for each way to start it: as root, with exactly the privileges of
 the systemd unit, and without any. The first two need root, and see their own /etc/passwd with the package's users."""
@@ -14,6 +13,8 @@ import sys
 import tempfile
 import time
 
+import pytest
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
 import cluster as cl
@@ -22,7 +23,6 @@ import cluster as cl
 NEEDED = {"consensus": {"log", "connect", "listen"}, "healthd": set(), "rpcd": {"listen"}, "relay": {"listen"}}
 # Landlock limits the ports to connect to since this version (Linux 6.7).
 LANDLOCK_WITH_PORTS = 4
-SKIPPED = 77
 FIRST_UID = 61001
 NOBODY = 65534
 
@@ -133,11 +133,10 @@ def ways_to_start(directory, users):
     ]
 
 
-def main():
-    build = pathlib.Path(sys.argv[1])
+@pytest.mark.smoke
+def test_captured_workers(build_dir):
     if landlock_version() <= 0:
-        print("skipped: this kernel has no Landlock")
-        sys.exit(SKIPPED)
+        pytest.skip("this kernel has no Landlock")
     if landlock_version() < LANDLOCK_WITH_PORTS:
         for needed in NEEDED.values():
             needed.add("connect")
@@ -147,15 +146,10 @@ def main():
         directory = pathlib.Path(name)
         directory.chmod(0o755)
         write_accounts(directory, users)
-        shutil.copytree(build / "tests/captured", directory / "bin")
-        program = shutil.copy(build / "bin/op-conductor", directory / "bin")
+        shutil.copytree(build_dir / "tests/captured", directory / "bin")
+        program = shutil.copy(build_dir / "bin/op-conductor", directory / "bin")
         for way, before, after, owner, has_users in ways_to_start(directory, users):
             for worker, reached in run(directory, [*before, program, *after], owner, has_users).items():
                 print(f"{way}: a captured {worker} reached: {', '.join(sorted(reached)) or 'nothing'}")
                 failures += [f"{way}: {worker}: {what}" for what in sorted(reached - NEEDED[worker])]
-    if failures:
-        sys.exit("an attacker reached what the worker does not need:\n" + "\n".join(failures))
-
-
-if __name__ == "__main__":
-    main()
+    assert not failures, "an attacker reached what the worker does not need:\n" + "\n".join(failures)

@@ -6,6 +6,8 @@ import shutil
 import subprocess
 import time
 
+import pytest
+
 from scene import OutsideNode, cl, scenario, wall_ms
 from shadow import COMMANDS, under_go
 
@@ -24,6 +26,7 @@ def add_voters(s):
         first.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
 
 
+@pytest.mark.production_timing
 @scenario(**UNMANAGED)
 def a_trial_without_pauses_beside_go(s):
     """The joiners lack --paused, and one finds Go's sequencer. It pauses. No resume or transfer stops that
@@ -138,6 +141,7 @@ def unpause_keeps_an_ordered_halt(s):
     s.wait_moving()
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=3000, flags=["--rpc.transfer-wait=100ms"])
 def a_transfer_does_not_wait_for_the_block(s):
     """With --rpc.transfer-wait, the call is answered long before the next block, and only once leadership has moved."""
@@ -188,6 +192,7 @@ def the_first_head_is_committed_by_hand(s):
     s.wait_moving()
 
 
+@pytest.mark.production_timing
 @scenario(**UNMANAGED, block_time_ms=1000)
 def unmanaged_op_nodes_are_upgraded(s):
     """The steps of docs/everyday.md cost no block."""

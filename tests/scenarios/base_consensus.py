@@ -3,8 +3,11 @@ import json
 import time
 import urllib.request
 
+import pytest
+
 from blocks import first_on_origin, journal, wait_acknowledged
-from clients import OUTSIDE, assert_one_history, begin_outside, can_lead, frozen_conductor, is_outside, is_ready
+from consensus_clients import (OUTSIDE, assert_one_history, begin_outside, can_lead, frozen_conductor, is_outside,
+                               is_ready)
 from scene import cl, scenario, variants, wall_ms
 
 RESET_MS = 2500  # longer than the time between two health checks
@@ -83,6 +86,7 @@ def base_dies_in_its_first_reset(s):
     s.wait_ready(n)
 
 
+@pytest.mark.production_timing
 @scenario(like="base", l1_rpc=True, sim=["--l1-block-time-ms=1000"])
 def base_builds_on_a_lost_origin(s):
     """After an L1 reorg, no client leaves the orphaned blocks. The chain stops until an operator rewinds them."""
@@ -105,6 +109,7 @@ def base_builds_on_a_lost_origin(s):
     s.wait_ready(*s.c.nodes)
 
 
+@pytest.mark.production_timing
 @scenario(like="base")
 def base_retries_an_invalid_block(s):
     """A follower's client gets a block with a wrong hash, and imports nothing else until it is restarted."""
@@ -118,6 +123,7 @@ def base_retries_an_invalid_block(s):
         s.wait_caught_up(n)
 
 
+@pytest.mark.production_timing
 @scenario(like="base", **OUTSIDE)
 def base_is_wedged_before_its_conductor_starts(s):
     """A stopped sequencer that retries its commit says that it is inactive. A new conductor must not believe it."""

@@ -1,7 +1,11 @@
 """The new leader's op-node misses blocks."""
 import time
 
+import pytest
+
 from scene import cl, scenario, wall_ms
+
+pytestmark = pytest.mark.production_timing
 
 
 def take_over_behind(s, blocks, within_s):
@@ -18,6 +22,7 @@ def take_over_behind(s, blocks, within_s):
     s.join_gossip(target)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(block_time_ms=500, flags=["--healthcheck.unsafe-interval=3"])
 def followers_without_gossip(s):
     """Gossip fails. The conductors give each block to the followers, so one of them takes over without catching up.
@@ -63,6 +68,8 @@ def new_leader_2_blocks_behind(s):
     take_over_behind(s, 2, 5)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.smoke
 @scenario()
 def new_leader_10_blocks_behind(s):
     """The new leader's op-node is ten blocks behind. It adopts all of them before its sequencer starts."""
@@ -160,6 +167,7 @@ def new_leader_answers_nothing(s):
     s.wait_ready(target)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(flags=["--healthcheck.unsafe-interval=20"], node_sim={0: ["--lose-blocks=30", "--sim=no_sync=1"]})
 def client_back_30_blocks_behind(s):
     """The leader's op-node dies, and its execution client comes back 30 blocks behind. Another node takes over. The
@@ -184,6 +192,7 @@ def client_back_30_blocks_behind(s):
     assert s.c.leader() is first
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(nodes=1, node_sim={0: ["--lose-blocks=30", "--sim=no_sync=1"]})
 def only_client_back_30_blocks_behind(s):
     """The same with a single node. The conductor gives the missing blocks back to the execution client."""

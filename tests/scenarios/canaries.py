@@ -4,10 +4,12 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 from local_deploy import deploy
 from scene import WitnessNode, cl, scenario
 
-CALM = {"block_time_ms": 500, "flags": ["--raft.heartbeat-timeout=1s"], "sim": ["--sim=no_sync=1"]}
+OPTIONS = {"block_time_ms": 500, "sim": ["--sim=no_sync=1"]}
 WRONG_KEY, NEW_KEY = ["--sim=gossip_drop_out=100"], ["--sim=gossip_drop_out=0"]
 
 
@@ -17,7 +19,7 @@ def expect_deploy(s, key, code, nodes=None, **options):
     return said, restarted
 
 
-@scenario(**CALM)
+@scenario(**OPTIONS)
 def deploy_stops_a_wrong_key_at_the_first_host(s):
     """A rerun tests the same host again, and a corrected key reaches all."""
     lead = s.c.wait_sequencer()
@@ -31,7 +33,8 @@ def deploy_stops_a_wrong_key_at_the_first_host(s):
         assert expect_deploy(s, NEW_KEY, 0)[1] == []
 
 
-@scenario(**CALM)
+@pytest.mark.smoke
+@scenario(**OPTIONS)
 def deploy_tests_a_single_changed_host(s):
     """Leadership returns afterwards, and a rerun tests a failed host again. A drained host changes without a test."""
     lead = s.c.wait_sequencer()
@@ -44,7 +47,7 @@ def deploy_tests_a_single_changed_host(s):
         assert "because it may not lead" in expect_deploy(s, NEW_KEY, 0, [node])[0]
 
 
-@scenario(**{**CALM, "block_time_ms": 2000}, node_sim={1: WRONG_KEY}, kinds={2: WitnessNode})
+@scenario(**{**OPTIONS, "block_time_ms": 2000}, node_sim={1: WRONG_KEY}, kinds={2: WitnessNode})
 def deploy_is_interrupted_while_its_canary_leads(s):
     """Nobody publishes when the second run begins, but that is no reason to change the only other sequencer."""
     good, changed, _ = s.c.nodes
@@ -54,7 +57,7 @@ def deploy_is_interrupted_while_its_canary_leads(s):
         assert expect_deploy(s, WRONG_KEY, 1, [good, changed])[1] == [] and s.c.wait_sequencer() is good
 
 
-@scenario(**CALM)
+@scenario(**OPTIONS)
 def deploy_repairs_a_cluster_that_publishes_nothing(s):
     """Without the canary, a wrong key reaches every host. Nothing then keeps the right one out."""
     assert len(expect_deploy(s, WRONG_KEY, 0, needs_canary=False)[1]) == 3
@@ -63,7 +66,7 @@ def deploy_repairs_a_cluster_that_publishes_nothing(s):
     s.c.wait_sequencer().ctl("wait-ready", "--publishing")
 
 
-@scenario(**CALM, node_sim={1: WRONG_KEY, 2: WRONG_KEY})
+@scenario(**OPTIONS, node_sim={1: WRONG_KEY, 2: WRONG_KEY})
 def a_rolling_restart_needs_gossip(s):
     """The restarted op-nodes commit blocks for the whole grace period, but publish none."""
     lead = s.c.nodes[0]
@@ -74,7 +77,7 @@ def a_rolling_restart_needs_gossip(s):
     assert s.c.wait_sequencer() is lead
 
 
-@scenario(**CALM)
+@scenario(**OPTIONS)
 def an_interrupted_rolling_restart_is_repeated(s):
     """The second run restarts no op-node before the new leader has passed a grace period."""
     old = s.c.wait_sequencer()
@@ -92,7 +95,8 @@ def an_interrupted_rolling_restart_is_repeated(s):
     assert s.sim(old)["pid"] != pid
 
 
-@scenario(**CALM)
+@pytest.mark.production_timing
+@scenario(**OPTIONS)
 def a_broken_signer_is_reported_until_its_repair(s):
     """Neither time nor a resume ends the report, and it blocks nothing. Publishing or a restart of op-node ends it."""
     broken = s.c.wait_sequencer()

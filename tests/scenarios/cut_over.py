@@ -1,6 +1,10 @@
 """The change from a running Go op-conductor without shadow mode, as in docs/migrate.md."""
+import pytest
+
 from scene import OutsideNode, cl, scenario, wall_ms
 from shadow import under_go
+
+pytestmark = pytest.mark.production_timing
 
 
 def start_beside(s, node, port, bootstrap=False):

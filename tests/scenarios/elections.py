@@ -4,11 +4,15 @@ import signal
 import sys
 import time
 
+import pytest
+
 from scene import ROOT, cl, scenario
 
 sys.path.insert(0, str(ROOT / "tests/chaos"))
 import links  # noqa: E402
 import slow_disk  # noqa: E402
+
+pytestmark = pytest.mark.production_timing
 
 
 def begin_with_disks(s):

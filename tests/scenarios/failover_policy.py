@@ -3,11 +3,15 @@
 import contextlib
 import time
 
+import pytest
+
 from blocks import wait_acknowledged
 from elections import links
-from publishing import NO_ELECTIONS, findings
+from publishing import findings
 from ranking import BOOST
 from scene import WitnessNode, cl, preload, scenario, wall_ms
+
+pytestmark = pytest.mark.production_timing
 
 # The simulator counts slow_commit_ms against this timeout.
 SLOW_BUILDS = ["--conductor.rpc-timeout-ms=10000"]
@@ -39,7 +43,7 @@ def repeated_heavy_blocks(s):
     assert all(n.status()["progress_deadline_ms"] > 4000 for n in s.c.nodes)
 
 
-@scenario(block_time_ms=200, flags=NO_ELECTIONS)
+@scenario(block_time_ms=200)
 def repaired_voter_after_a_vain_repair(s):
     """No op-node builds, and the deadline has doubled. One follower is resumed in vain, and then the other's op-node is
     restarted, which repairs it. Blocks follow within 15 s."""
@@ -56,7 +60,7 @@ def repaired_voter_after_a_vain_repair(s):
     s.switch_all(freeze_head=0)
 
 
-@scenario(block_time_ms=1000, flags=[*NO_ELECTIONS, "--healthcheck.unsafe-interval=3"], sim=SLOW_BUILDS,
+@scenario(block_time_ms=1000, flags=["--healthcheck.unsafe-interval=3"], sim=SLOW_BUILDS,
           node_flags={1: ["--raft.priority=10"]})
 def slow_successor_after_a_hang(s):
     """The leader's op-node hangs, and its successor is slow. The third voter takes over."""
@@ -116,7 +120,7 @@ def failed_leader_reaches_only_a_drained_voter(s):
 
 
 # Each simulator derives L1 from its own clock, so L1 must not advance here.
-@scenario(block_time_ms=1000, form=False, flags=NO_ELECTIONS,
+@scenario(block_time_ms=1000, form=False,
           sim=["--l1-block-time-ms=2000000000", "--sim=safe_after_blocks=2000"])
 def leader_clock_jumps_ahead(s):
     """The clock of the leader's machine jumps five minutes ahead. Its blocks from the future are rejected, another node
@@ -136,7 +140,7 @@ def leader_clock_jumps_ahead(s):
     s.leads_for(successor, 3)
 
 
-@scenario(block_time_ms=1000, flags=[*BOOST, *NO_ELECTIONS])
+@scenario(block_time_ms=1000, flags=BOOST)
 def builders_fail_only_while_leading(s):
     """Each builder fails only while its node leads, so the followers always look healthier. After one round, a leader
     stays for five minutes."""
@@ -148,7 +152,7 @@ def builders_fail_only_while_leading(s):
     assert 1 <= starts <= 4, f"these were started: {s.starts(since_ms)}"
 
 
-@scenario(flags=NO_ELECTIONS)
+@scenario()
 def pause_then_transfer(s):
     """An operator pauses the leader and then transfers leadership. Only the new leader sequences."""
     lead = s.c.wait_sequencer()

@@ -2,6 +2,8 @@
 import shutil
 import time
 
+import pytest
+
 from scene import BY_HAND, OutsideNode, cl, scenario, wall_ms
 
 OUTSIDE = {i: OutsideNode for i in range(3)}
@@ -60,6 +62,7 @@ def snapshot_before_the_first_block(s):
     replace_member(s, late)
 
 
+@pytest.mark.production_timing
 @scenario(form=False)
 def bootstrap_without_a_head(s):
     """A new cluster knows no block yet. The first one comes from the leader's op-node, and leadership stays where it
@@ -74,6 +77,7 @@ def bootstrap_without_a_head(s):
     s.quiet("a new cluster", 2, 2000)
 
 
+@pytest.mark.production_timing
 @scenario()
 def cluster_without_a_head_beside_a_live_chain(s):
     """All conductors of a running chain get empty disks, and the first leader's op-node is behind. No block is built on
@@ -130,6 +134,8 @@ def conductor_started_beside_a_live_sequencer(s):
            30)
 
 
+@pytest.mark.other_clients("follow", "elsync")  # The sequencer of a Rust client does not outlive refused commits.
+@pytest.mark.production_timing
 @scenario(form=False, kinds=OUTSIDE)
 def conductors_restarted_beside_a_live_sequencer(s):
     """All conductors die and start again while op-node sequences. Its sequencer is stopped only if another node
@@ -173,6 +179,7 @@ def conductors_restarted_beside_a_live_sequencer(s):
     assert s.sequencing_nodes() == [s.c.leader()] and s.c.leader() is not lead
 
 
+@pytest.mark.production_timing
 @scenario(flags=BY_HAND)
 def bootstrap_flag_left_on_an_empty_disk(s):
     """The first node comes back with an empty disk and --raft.bootstrap still set. It forms a paused cluster of its
@@ -205,6 +212,7 @@ def bootstrap_flag_left_on_a_member(s):
     s.wait_caught_up(first)
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=100,
           flags=["--raft.snapshot-threshold=8", "--raft.trailing-logs=4", "--raft.snapshot-interval=200ms"])
 def joining_with_an_old_disk(s):
@@ -228,6 +236,7 @@ def joining_with_an_old_disk(s):
            lambda: (s.wait_caught_up(gone), s.wait_ready(gone)), 20)
 
 
+@pytest.mark.production_timing
 @scenario(flags=BY_HAND)
 def joining_with_an_empty_disk(s):
     """A node comes back with an empty disk. It has no vote until it was removed, added and has caught up."""
@@ -249,6 +258,7 @@ def joining_with_an_empty_disk(s):
            lambda: s.c.wait_sequencer(20), 8)
 
 
+@pytest.mark.production_timing
 @scenario()
 def formation_repeated(s):
     """All steps that form a cluster are run again on a formed one, while one node lags. Nothing changes."""

@@ -2,8 +2,12 @@
 import json
 import time
 
+import pytest
+
 from blocks import journal, wait_acknowledged
 from scene import cl, variants
+
+pytestmark = pytest.mark.production_timing
 
 OPTIONS = {"form": False, "block_time_ms": 1000, "flags": ["--healthcheck.unsafe-interval=3"]}
 

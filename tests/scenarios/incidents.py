@@ -6,11 +6,11 @@ import signal
 import time
 import urllib.request
 
-from scene import ROOT, cl, scenario, wall_ms
-from support import LONG_ELECTION_TIMEOUT
+import pytest
 
-# On a busy machine, an unplanned election would replace the expected cause in the timeline.
-OPTIONS = {"block_time_ms": 500, "flags": [LONG_ELECTION_TIMEOUT]}
+from scene import ROOT, cl, scenario, wall_ms
+
+OPTIONS = {"block_time_ms": 500}
 # The measured length may differ from the gap between two acknowledgements by the time between two looks at the head.
 TOLERANCE_MS = 700
 
@@ -64,6 +64,7 @@ def wait_ongoing(node, since_ms):
     assert stall["subject"] == "ongoing" and metric(node, "current_stall_seconds") > 2, stall
 
 
+@pytest.mark.production_timing
 @scenario(**OPTIONS)
 def elections_state_their_cause(s):
     """A transfer, a crash of op-node, a shutdown, a kill and a freeze each give the election its cause."""
@@ -84,6 +85,7 @@ def elections_state_their_cause(s):
          lambda n: n.kill_tree(signal.SIGCONT))
 
 
+@pytest.mark.production_timing
 @scenario(form=False, **OPTIONS)
 def stalls_are_recorded_once(s):
     """No op-node builds blocks, although all are healthy. Then the chain is halted, which is no stall."""
@@ -106,6 +108,7 @@ def stalls_are_recorded_once(s):
     assert not timeline(lead, "stall", since_ms)
 
 
+@pytest.mark.production_timing
 @scenario(**OPTIONS)
 def a_pause_hides_no_stall(s):
     """All members are paused. A gap counts as a stall while the sequencer runs, and not once it has been stopped."""
@@ -122,6 +125,7 @@ def a_pause_hides_no_stall(s):
     assert not timeline(lead, "stall", since_ms)
 
 
+@pytest.mark.production_timing
 @scenario(form=False, **OPTIONS)
 def stalls_outlast_restarts(s):
     """A node that was down during a quorum loss ends the stall, and knows its length. Then all nodes are killed."""

@@ -1,6 +1,8 @@
 """Hard reorgs of L1. Exactly the blocks on lost origins go, and the entry says on whose word."""
 import time
 
+import pytest
+
 from blocks import block, end_of_epoch, first_on_origin, gave_up, replaced, resets_asked, wait_acknowledged
 from scene import WitnessNode, cl, scenario, with_and_without_l1
 
@@ -33,6 +35,7 @@ def attesting_voters(node):
     return cl.wait_for(node.rewinds, 10, f"{node.name} to record the rewind")[0]["evidence"]["witnesses"]
 
 
+@pytest.mark.production_timing
 @with_and_without_l1(sim=UNBATCHED)
 def deep_reorg_and_a_dead_leader(s):
     """A reorg takes more blocks than the window has, and the leader's machine dies."""
@@ -47,6 +50,7 @@ def deep_reorg_and_a_dead_leader(s):
     assert ", ".join(named[0]) in s.c.leader().ctl("events"), "the events do not name the attesting voters"
 
 
+@pytest.mark.production_timing
 @with_and_without_l1(sim=FOLLOW)
 def reorg_in_follow_mode(s):
     """Only the sequencing op-node notices a reorg. Then it dies, and the next one has to leave the dead blocks, too."""
@@ -60,6 +64,7 @@ def reorg_in_follow_mode(s):
     assert block(s.c.wait_sequencer(), before)["hash"] == kept, "the new blocks were replaced again"
 
 
+@pytest.mark.production_timing
 @with_and_without_l1(sim=[*UNBATCHED, "--sim=reset_ms=5000"])
 def reorg_with_slow_resets(s):
     """Each op-node needs 5 s to reset."""
@@ -67,6 +72,7 @@ def reorg_with_slow_resets(s):
     reorg(s, 3, within_s=25)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona")  # base-consensus needs an operator after an L1 reorg.
 @with_and_without_l1(sim=UNBATCHED)
 def reorg_during_a_transfer(s):
     """An operator moves leadership at the moment of a reorg."""
@@ -91,6 +97,8 @@ def l1_returns_to_its_old_branch(s):
     assert block(s.c.wait_sequencer(), first)["hash"] != second
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @with_and_without_l1(sim=[*UNBATCHED, "--sequencer.l1-confs=4"])
 def reorg_that_touches_no_origin(s):
     """L1 replaces two blocks that no block builds on yet. That costs nothing."""

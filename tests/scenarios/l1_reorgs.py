@@ -1,5 +1,7 @@
 """L1 has a reorg: blocks whose L1 origin is gone can never become safe. The chain has to go on from the last block whose
 origin is still there, without an operator, whoever notices the reorg first."""
+import pytest
+
 from scene import cl, scenario
 
 L1_BLOCKS = 3  # that are replaced
@@ -28,6 +30,7 @@ def play_reorg(s, what, leader_ms=0, others_ms=0):
     s.cost(what, reorg, recovered, 30)
 
 
+@pytest.mark.smoke
 @scenario(**FAST_L1)
 def l1_reorg_noticed_by_all(s):
     """L1 replaces three blocks, and all op-nodes notice it at once. The chain goes on from the last block that L1 does not
@@ -35,24 +38,28 @@ def l1_reorg_noticed_by_all(s):
     play_reorg(s, "all op-nodes notice an L1 reorg")
 
 
+@pytest.mark.production_timing
 @scenario(**FAST_L1)
 def l1_reorg_noticed_first_by_the_leader(s):
     """L1 replaces three blocks, and the leader's op-node notices it 3 s before the others."""
     play_reorg(s, "the leader notices an L1 reorg first", others_ms=3000)
 
 
+@pytest.mark.production_timing
 @scenario(**FAST_L1)
 def l1_reorg_noticed_last_by_the_leader(s):
     """L1 replaces three blocks, and the leader's op-node notices it 3 s after the others."""
     play_reorg(s, "the leader notices an L1 reorg last", leader_ms=3000)
 
 
+@pytest.mark.production_timing
 @scenario(**FAST_L1)
 def l1_reorg_never_noticed_by_the_leader(s):
     """L1 replaces three blocks, and the leader's op-node does not notice it. The other op-nodes do."""
     play_reorg(s, "the leader does not notice an L1 reorg", leader_ms=-1)
 
 
+@pytest.mark.production_timing
 @scenario(**FAST_L1)
 def l1_reorg_with_a_paused_leader(s):
     """L1 replaces three blocks while the leader's conductor is paused. It still gives up what L1 has lost, and stays

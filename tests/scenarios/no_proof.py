@@ -4,6 +4,8 @@ import socket
 import subprocess
 import time
 
+import pytest
+
 from blocks import block, end_of_epoch, gave_up, journal, replaced, resets_asked, wait_acknowledged
 from scene import cl, scenario, wall_ms, with_and_without_l1
 
@@ -23,6 +25,7 @@ def point_at(s, node, node_port, el_port):
     s.start(node)
 
 
+@pytest.mark.production_timing
 @with_and_without_l1(sim=[*UNBATCHED, "--sim=reset_ms=2000"])
 def leader_on_a_minority_fork(s):
     """Only the leader's L1 moves to another branch. Another node goes on from the newest block."""
@@ -48,6 +51,7 @@ def crash(s, nodes, blocks):
     assert all(block(n, head)["hash"] == told for n in s.c.nodes)
 
 
+@pytest.mark.smoke
 @with_and_without_l1(sim=[*UNBATCHED, "--sequencer.l1-confs=4"])
 def two_clients_crash_beside_a_harmless_reorg(s):
     """Both followers' clients lose the same blocks, just after all op-nodes saw L1 replace its newest block."""
@@ -109,6 +113,7 @@ def all_endpoints_are_of_another_network(s):
     cl.wait_for(lambda: replaced(s), 30, "the rewind")
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500)
 def op_node_of_another_chain(s):
     """A follower's --node.rpc leads to the sequencer of another, longer chain. It is not ready, and is left alone."""
@@ -140,6 +145,7 @@ def op_node_of_another_chain(s):
     nothing_went(s)
 
 
+@pytest.mark.production_timing
 @scenario(sim=UNBATCHED, block_time_ms=500)
 def two_conductors_share_an_op_node(s):
     """A follower's --node.rpc leads to the leader's op-node. It does not stop it, and that op-node has one vote."""

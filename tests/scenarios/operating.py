@@ -6,6 +6,8 @@ import shutil
 import time
 import types
 
+import pytest
+
 from scene import WitnessNode, cl, scenario, wall_ms
 
 
@@ -19,6 +21,8 @@ def next_release(cluster, version):
     return types.SimpleNamespace(bin_dir=directory, env={}, version=following)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @scenario(block_time_ms=500)
 def rolling_restart(s):
     """All three nodes are restarted one after the other, then upgraded to another version in the same way. No block is
@@ -52,6 +56,7 @@ def refuses_strangers(node):
         return True
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500)
 def tokens_on_a_running_cluster(s):
     """All three nodes are restarted with --rpc.jwt-secret, one after the other. No block is missed, op-node commits with its own
@@ -69,6 +74,9 @@ def tokens_on_a_running_cluster(s):
             assert secret not in n.log_text() + json.dumps(n.status()), f"{n.name} shows a secret"
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.smoke
+@pytest.mark.production_timing
 @scenario(kinds={2: WitnessNode})
 def witness_and_two_sequencers(s):
     """Two sequencers and a witness form a cluster. Any one of them may die, and the witness never keeps leadership."""
@@ -97,6 +105,8 @@ def witness_and_two_sequencers(s):
     s.cost("the witness dies", witness.kill_tree, s.c.wait_sequencer, 8)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @scenario()
 def transfers_in_a_row(s):
     """Leadership is transferred six times in a row. No sequencer is refused because its node does not know yet that it
@@ -110,6 +120,7 @@ def transfers_in_a_row(s):
         assert "is not the leader, aborting" not in n.log_text(), f"{n.name}: a start was refused after an election"
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=1000, payload_bytes=5_000_000)
 def large_payloads_cost_no_leadership(s):
     """Blocks of 5 MB. Heartbeats use connections of their own, so no election follows."""
@@ -119,6 +130,8 @@ def large_payloads_cost_no_leadership(s):
     assert s.c.leader() is lead and lead.status()["term"] == term, "large payloads caused an election"
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @scenario()
 def leader_paused_and_resumed(s):
     """The leader is paused, and its sequencer keeps running. When an operator stops the sequencer, it stays stopped
@@ -144,6 +157,7 @@ def leader_paused_and_resumed(s):
     assert s.c.leader() is lead and sum(s.count(n, "sequencer_started", before) for n in s.c.nodes) == 1
 
 
+@pytest.mark.production_timing
 @scenario()
 def conductor_stopped_by_rpc(s):
     """conductor_stop on the leader. Another node takes over, and the stopped conductor still answers."""

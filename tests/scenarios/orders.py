@@ -4,6 +4,8 @@ import random
 import signal
 import time
 
+import pytest
+
 from forming import empty_disk, own_dir
 from scene import BY_HAND, OutsideNode, WitnessNode, cl, scenario, variants, wall_ms
 
@@ -96,6 +98,7 @@ def outlasts_everything(s, kind):
     return check
 
 
+@pytest.mark.smoke
 @scenario(flags=SMALL_LOG + BY_HAND)
 def an_ordered_halt_outlasts_everything(s):
     """Restarts, a dead leader, a power cut, a new member with an empty disk that leads, and conductor_resume."""
@@ -121,6 +124,7 @@ def an_ordered_halt_outlasts_everything(s):
     s.leads_for(lead, 1)
 
 
+@pytest.mark.production_timing
 @scenario(flags=SMALL_LOG + BY_HAND)
 def a_halt_by_pauses_outlasts_everything(s):
     """The same for the steps that halt the Go op-conductor. A resume of any member ends it."""
@@ -164,6 +168,7 @@ def another_block(lead):
     return envelope
 
 
+@pytest.mark.production_timing
 @variants(ordered={}, paused={})
 def a_resume_that_causes_a_failover(s):
     """The paused leader is unhealthy, so it transfers leadership between the two steps of `resume --all`."""
@@ -179,6 +184,7 @@ def a_resume_that_causes_a_failover(s):
         s.wait_ready(lead)
 
 
+@pytest.mark.production_timing
 @variants(ordered={}, paused={})
 def a_halt_with_one_member_down(s):
     """The leader has never heard that member. When it returns, the chain stays halted."""
@@ -194,6 +200,7 @@ def a_halt_with_one_member_down(s):
     check(3)
 
 
+@pytest.mark.production_timing
 @scenario()
 def a_halt_by_pauses_just_after_a_member_has_died(s):
     """Its last report is still fresh when the sequencer stops, and says that it is active."""
@@ -205,6 +212,7 @@ def a_halt_by_pauses_just_after_a_member_has_died(s):
     check(3)
 
 
+@pytest.mark.production_timing
 @scenario()
 def a_halt_by_pauses_that_the_next_leader_completes(s):
     """A member has just died, and the leader hands over before it has missed that one. Its heir has never sequenced."""
@@ -226,6 +234,7 @@ def a_halt_by_pauses_that_the_next_leader_completes(s):
     assert not s.starts(since_ms), f"started in a halt: {s.starts(since_ms)}"
 
 
+@pytest.mark.production_timing
 @scenario()
 def pauses_alone_halt_nothing(s):
     """One pause ends at a restart. So do the pauses of all, if the chain goes on."""
@@ -257,6 +266,7 @@ def wait_missed(lead, node):
     cl.wait_for(is_missed, 10, f"the last report of {node.name} to expire")
 
 
+@pytest.mark.production_timing
 @variants(of_three={}, of_five={"nodes": 5}, beside_a_witness={"kinds": {2: WitnessNode}})
 def a_halt_is_cancelled_by_an_unpaused_voter(s):
     """It is frozen while the others are paused. Once it is back, it takes over after a crash or a stop."""
@@ -287,6 +297,7 @@ def a_halt_is_cancelled_by_an_unpaused_voter(s):
             n.call("conductor_resume")
 
 
+@pytest.mark.production_timing
 @variants(then_a_crash={}, then_a_stop={})
 def the_only_unpaused_voter_dies(s):
     """The operator has left that voter unpaused, so only admin_stopSequencer halts the chain."""
@@ -350,6 +361,7 @@ def bootstrap_does_not_end_a_halt(s):
     assert "the chain stays halted" in said and "resume" not in said, said
 
 
+@pytest.mark.production_timing
 @scenario(flags=["--healthcheck.interval=10"])
 def a_halt_by_pauses_that_the_leader_has_not_seen(s):
     """The leader, its op-node or everything restarts long before the next health check."""
@@ -382,6 +394,7 @@ def a_halt_by_pauses_that_the_leader_has_not_seen(s):
         s.wait_moving()
 
 
+@pytest.mark.production_timing
 @scenario()
 def a_resume_without_a_majority_is_taken_back(s):
     """It would end a halt by pauses when the majority is back. A pause after it keeps the halt."""
@@ -397,6 +410,7 @@ def a_resume_without_a_majority_is_taken_back(s):
     check(3)
 
 
+@pytest.mark.production_timing
 @scenario(flags=["--raft.max-level=3"])
 def orders_need_their_level(s):
     """Below it, they are refused with the cause. The leader still keeps a halt by pauses, while it runs."""
@@ -446,6 +460,7 @@ def orders_before_the_first_block(s):
     s.wait_moving()
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500)
 def a_drained_node_does_not_lead(s):
     """The leader hands over without missing a block. It stays out after a restart, also when nobody else can build."""
@@ -481,6 +496,7 @@ def the_last_sequencer_is_drained_only_by_force(s):
     assert s.c.wait_sequencer(not_this=lead) is other
 
 
+@pytest.mark.production_timing
 @scenario(flags=SMALL_LOG)
 def orders_and_faults_in_any_order(s):
     """No block is acknowledged in a halt, no drained node is started, and afterwards the chain goes on."""
@@ -532,6 +548,7 @@ def orders_and_faults_in_any_order(s):
     assert s.c.journal_events("acknowledged")
 
 
+@pytest.mark.production_timing
 @scenario(form=False, kinds={i: OutsideNode for i in range(3)}, flags=["--healthcheck.unsafe-interval=3"])
 def persistent_conditions_do_not_flood_the_log(s):
     """A halt logs no health errors, but a real fault during it does. Failing retries are logged only at first."""

@@ -4,10 +4,14 @@ import signal
 import time
 import types
 
+import pytest
+
 from blocks import wait_acknowledged
 from scene import OutsideNode, cl, scenario, wall_ms
 
-NO_BATCHER, BATCHER = {"safe_after_blocks": 10**9}, {"safe_after_blocks": 10}
+pytestmark = pytest.mark.production_timing
+
+BATCHER = {"last_batched": 0}
 SAFE_LAG = 25
 LIMIT = f"--sequencer.max-safe-lag={SAFE_LAG}"
 SOON_OLD = ["--healthcheck.unsafe-interval=3"]
@@ -17,12 +21,12 @@ FIRST_BACKOFF_S = 5
 
 @scenario(block_time_ms=1000)
 def all_commits_are_refused(s):
-    """The leader's client commits an old block again and again, and does not answer a stop. Another node takes over,
-    also when an operator gives leadership back."""
+    """The leader's client commits an old block whenever it runs, and does not answer the stop that follows. Another
+    node takes over, also when an operator gives leadership back."""
     s.wait_moving(5)
     stuck = s.c.wait_sequencer()
     heir = s.failover("all commits are refused", lambda n: s.switch(n, commit_old_block=1, hang_stop=1))
-    assert s.count(stuck, "commit_failed") > 1
+    assert s.count(stuck, "commit_failed") > 0 and "commits a block of another branch" in stuck.log_text()
     assert next(m for m in heir.status()["servers"] if m["id"] == stuck.name)["record"]["fitness"]["failures"] == 1
     s.wait_ready(stuck)
 
@@ -37,6 +41,12 @@ def all_commits_are_refused(s):
     s.switch(stuck, commit_old_block=0, hang_stop=0)
 
 
+def no_batcher(s):
+    """Names a block that is not safe yet. If the batcher stopped at once, each simulator would do so when its switch
+    arrives, and one that had derived a block more would rightly take over."""
+    return {"last_batched": s.chain_head() - 2}
+
+
 def safe_lag(node):
     status = node.node_call("optimism_syncStatus")
     return status["unsafe_l2"]["number"] - status["safe_l2"]["number"]
@@ -45,7 +55,7 @@ def safe_lag(node):
 def limit_holds(s):
     s.wait_moving(15)
     with s.no_handover() as lead:
-        s.switch_all(**NO_BATCHER)
+        s.switch_all(**no_batcher(s))
         cl.wait_for(lambda: safe_lag(lead) >= SAFE_LAG, 20, "the limit")
         time.sleep(3 + TRY_S + 3)  # the head gets old, and no younger
         assert safe_lag(lead) == SAFE_LAG, f"a lag of {safe_lag(lead)} blocks"
@@ -59,7 +69,7 @@ def safe_lag_limit_of_a_managed_op_node(s):
     leading, since each start would build one more block. If it dies, the next leader builds just that one."""
     limit_holds(s)
     lead = s.c.wait_sequencer()
-    s.switch_all(**NO_BATCHER)
+    s.switch_all(**no_batcher(s))
     cl.wait_for(lambda: safe_lag(lead) >= SAFE_LAG, 20, "the limit")
     head = s.el_head(lead)
     lead.kill_tree()
@@ -96,7 +106,7 @@ def leader_alone_at_the_safe_lag_limit(s):
     no peers later, because the first one could not build."""
     s.wait_moving(5)
     stuck = s.c.wait_sequencer()
-    s.cost("only the leader gets no batches", lambda: s.switch(stuck, **NO_BATCHER),
+    s.cost("only the leader gets no batches", lambda: s.switch(stuck, **no_batcher(s)),
            lambda: s.c.wait_sequencer(30, not_this=stuck), 30)
     assert s.costs[-1]["gap_ms"] <= cl.single_fault_gap_ms(s.c.block_time_ms)
     time.sleep(FIRST_BACKOFF_S)
@@ -166,7 +176,7 @@ def all_stall(s):
 def start_on_derived_blocks(s, has_batcher):
     lead = s.c.wait_sequencer()
     s.wait_moving(20)  # the first blocks are safe by then
-    s.switch_all(refuse_start=1, **(BATCHER if has_batcher else NO_BATCHER))
+    s.switch_all(refuse_start=1, **(BATCHER if has_batcher else no_batcher(s)))
     lead.node_call("admin_stopSequencer")
     last = s.chain_head()
     time.sleep(3)
@@ -259,6 +269,7 @@ def single_faults_at_1_s_blocks(s):
     play_single_faults(s)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(block_time_ms=200)
 def single_faults_at_200_ms_blocks(s):
     """The same with fast blocks. None costs more than 1 s."""

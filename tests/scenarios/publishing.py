@@ -3,14 +3,16 @@ import json
 import subprocess
 import time
 
+import pytest
+
 from blocks import wait_acknowledged
 from progress import head_age_ms
 from scene import cl, scenario, wall_ms
 
-# An election on a busy machine would look like a decision of the policy.
-NO_ELECTIONS = ["--raft.heartbeat-timeout=1s"]
+pytestmark = pytest.mark.production_timing
+
 # Only a published block makes a real op-node ask its peers for earlier ones.
-OPTIONS = {"block_time_ms": 1000, "flags": NO_ELECTIONS, "sim": ["--sim=no_sync=1"]}
+OPTIONS = {"block_time_ms": 1000, "sim": ["--sim=no_sync=1"]}
 # A follower that replays every block waits for gossip only once in 30 s.
 REPAIR_NOTICED_S = 40
 PREFERRED = {0: ["--raft.priority=10"], 1: ["--raft.priority=9"]}
@@ -30,6 +32,7 @@ def wait_finding(s, code, severity, timeout=10):
         cl.wait_for(lambda n=n: findings(n).get(code) == severity, timeout, f"{code} to be {severity} on {n.name}", 1)
 
 
+@pytest.mark.smoke
 @scenario(**OPTIONS)
 def leader_signer_fails(s):
     """The leader commits blocks, but publishes none. Another node takes over within 15 s, and doctor warns."""
@@ -112,7 +115,7 @@ def all_signers_fail(s):
     wait_finding(s, "blocks_not_published", None)
 
 
-@scenario(**{**OPTIONS, "flags": [*NO_ELECTIONS, "--healthcheck.min-peer-count=3"],
+@scenario(**{**OPTIONS, "flags": ["--healthcheck.min-peer-count=3"],
              "sim": ["--sim=no_sync=1", "--sim=peers_connected=3"]})
 def leader_loses_its_peers_and_followers_one(s):
     """The minimum peer count is the usual one, so the leader's P2P failure makes every node fail that check. A follower
@@ -138,7 +141,7 @@ def one_follower_without_gossip(s):
         wait_finding(s, "gossip_missing", None, REPAIR_NOTICED_S)
 
 
-@scenario(**{**OPTIONS, "flags": [*NO_ELECTIONS, "--healthcheck.unsafe-interval=10"]})
+@scenario(**{**OPTIONS, "flags": ["--healthcheck.unsafe-interval=10"]})
 def catching_up_without_gossip(s):
     """After a long halt, gossip drops the leader's blocks, because they are over 60 s old. The leader stays."""
     lead = s.c.wait_sequencer()

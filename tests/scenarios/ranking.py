@@ -1,8 +1,11 @@
 """Leadership goes only to a better node. A fault that all nodes share moves nothing, and slows no failover."""
 import time
 
-from progress import NO_BATCHER
+import pytest
+
 from scene import cl, scenario, wall_ms
+
+pytestmark = pytest.mark.production_timing
 
 BOOST = ["--rollup-boost.enabled"]
 L1_BEHIND_S = 30  # from then on, a node's L1 counts as old
@@ -82,7 +85,7 @@ def batcher_is_down(s):
     """The batcher is down, so the safe head gets too old on all nodes. The leader stays, and a failover is as fast as
     ever."""
     s.wait_moving(12)  # the first blocks are safe by then
-    share_fault(s, "the batcher is down", NO_BATCHER, SLOW_SETTLE_S + 5)
+    share_fault(s, "the batcher is down", {"safe_after_blocks": 10**9}, SLOW_SETTLE_S + 5)
 
 
 @scenario(block_time_ms=1000)

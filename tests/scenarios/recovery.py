@@ -4,6 +4,8 @@ import signal
 import struct
 import time
 
+import pytest
+
 from blocks import journal, replaced, wait_acknowledged
 from scene import OutsideNode, WitnessNode, cl, scenario, variants
 import obedient
@@ -35,6 +37,7 @@ def retained_files(node):
     return sorted((node.raft_dir / node.name).glob("*.kept"))
 
 
+@pytest.mark.alone
 @variants(level_5={"sim": FAST_L1, "flags": SHORT_LOG},
           level_4={"sim": FAST_L1, "flags": [*SHORT_LOG, "--raft.max-level=4"]})
 def clients_restart_below_the_finalized_block(s):
@@ -56,6 +59,7 @@ def clients_restart_below_the_finalized_block(s):
     assert not operator.obeyed and not replaced(s), (operator.obeyed, replaced(s))
 
 
+@pytest.mark.alone
 @scenario(form=False, sim=UNBATCHED, flags=SHORT_LOG, kinds={i: OutsideNode for i in range(3)})
 def history_outlasts_an_adoption_and_a_rewind(s):
     """The cluster adopts blocks from an override, and then all clients lose them. The older blocks come back. Only then
@@ -99,6 +103,7 @@ def history_outlasts_an_adoption_and_a_rewind(s):
     assert lost and read[0] == tip and {e["executionPayload"]["blockHash"] for e in read} >= lost
 
 
+@pytest.mark.alone
 @scenario(sim=UNBATCHED, flags=SHORT_LOG, block_time_ms=100)
 def damaged_payloads_are_fetched_again(s):
     """One member's retained file is deleted, and another's rots. Both notice it, and get the payloads back."""
@@ -206,6 +211,7 @@ def log_damage_without_a_snapshot_is_refused(s):
     assert "#permanent-quorum-loss" in said, said
 
 
+@pytest.mark.alone
 @scenario(kinds={2: WitnessNode}, block_time_ms=100, flags=[*SHORT_LOG, "--raft.keep-bytes=50000000"])
 def one_sequencer_beside_a_witness(s):
     """One op-node cannot move the safe mark, but it silences the alarm about the cap. Removing it has a cost."""
@@ -281,6 +287,7 @@ def a_replaced_block_is_only_locally_safe(s):
     wait_acknowledged(s)
 
 
+@pytest.mark.alone
 @scenario(form=False, sim=UNBATCHED, flags=SHORT_LOG, block_time_ms=100,
           kinds={0: OutsideNode, 1: OutsideNode, 2: WitnessNode})
 def payloads_below_a_lost_file_are_recovered(s):
@@ -312,6 +319,7 @@ def payloads_below_a_lost_file_are_recovered(s):
     wait_acknowledged(s, timeout=60)
 
 
+@pytest.mark.production_timing
 @scenario(sim=UNBATCHED, block_time_ms=1000)
 def discarding_an_unacknowledged_block_is_no_reorg(s):
     """A commit fails, and its block reaches a quorum only after an election. No op-node ever gets it."""

@@ -7,6 +7,8 @@ import shutil
 import subprocess
 import time
 
+import pytest
+
 from scene import BY_HAND, OutsideNode, cl, scenario, wall_ms
 
 
@@ -170,6 +172,7 @@ def stands_still_without(s, voter, why):
     return lead
 
 
+@pytest.mark.production_timing
 @scenario(nodes=5, form=False)
 def replace_a_node(s):
     """Machines are replaced: one comes back with an empty disk, one gets another name, one keeps its name but has
@@ -265,6 +268,7 @@ def damaged_files_where_the_cluster_was_formed(s):
     s.cost("the next machine is gone: the repaired one has a vote", s.others(first, lead)[0].kill_tree, s.c.wait_sequencer, 10)
 
 
+@pytest.mark.production_timing
 @scenario(nodes=4, form=False, flags=BY_HAND)
 def a_needless_bootstrap(s):
     """A replaced machine still has --raft.bootstrap and forms a cluster of its own. An operator gives it many wrong
@@ -374,6 +378,7 @@ def log_end(s, node):
     return int(term), int(entry)
 
 
+@pytest.mark.production_timing
 @scenario()
 def new_addresses_all_at_once(s):
     """All machines lose power and come back with new addresses, so they do not find each other. The node with the
@@ -424,6 +429,7 @@ def a_forced_cluster_gives_lost_blocks_back(s):
     cl.wait_for(survivor.sequencing, 60, "the sequencer")  # five turns would take 80 s at least
 
 
+@pytest.mark.production_timing
 @scenario(nodes=5, form=False)
 def majority_lost_for_good(s):
     """Two of three machines are lost for good. The survivor becomes a new cluster and goes on from its last block, and

@@ -8,7 +8,6 @@ from degraded.states import slow_disk
 from scene import WitnessNode, cl, scenario, variants, wall_ms
 from shadow import UNMANAGED, refusal, shadowing
 
-CALM = ["--raft.heartbeat-timeout=1s"]
 NO_OTHER_SOURCE = ["--sim=safe_after_blocks=4000", "--sim=no_sync=1"]
 
 
@@ -19,7 +18,7 @@ def wait_finding(node, code, timeout=30):
     return cl.wait_for(find, timeout, f"doctor on {node.name} to report {code}", 0.2)
 
 
-@scenario(**UNMANAGED, flags=CALM, sim=NO_OTHER_SOURCE)
+@scenario(**UNMANAGED, sim=NO_OTHER_SOURCE)
 def a_forced_hand_back_waives_only_the_blocks(s):
     """The command and the method name the blocks that only the leader's op-node has. Force overrides no drain."""
     with shadowing(s) as t:
@@ -37,7 +36,7 @@ def a_forced_hand_back_waives_only_the_blocks(s):
         t.assert_in_charge("go")
 
 
-@scenario(**UNMANAGED, flags=CALM)
+@scenario(**UNMANAGED)
 def a_hand_back_waits_for_all_members(s):
     """A follower freezes too shortly before for any check to see it. Under Go, doctor says what its absence risks."""
     with shadowing(s) as t:
@@ -56,7 +55,7 @@ def a_hand_back_waits_for_all_members(s):
         assert absent.name in wait_finding(lead, "shadow_down")["text"]
 
 
-@scenario(**UNMANAGED, flags=CALM)
+@scenario(**UNMANAGED)
 def a_slow_disk_delays_no_hand_back(s):
     """A follower stores the hand-back only after its deadline, and resumes its Go conductor late."""
     disk = slow_disk.SlowDisk(s.c.nodes[2])
@@ -69,7 +68,7 @@ def a_slow_disk_delays_no_hand_back(s):
         t.assert_in_charge("go")
 
 
-@scenario(**{**UNMANAGED, "block_time_ms": 200}, flags=CALM)
+@scenario(**{**UNMANAGED, "block_time_ms": 200})
 def switches_on_a_fast_chain(s):
     """The followers' reported heads are several blocks old, which is no obstacle. A demotion is pointed out."""
     with shadowing(s) as t:
@@ -79,7 +78,7 @@ def switches_on_a_fast_chain(s):
         assert "Demote it in both clusters" in t.ctl(t.active(), "shadow", "hand-back", "--yes")
 
 
-@variants(**dict.fromkeys(("kept", "taken_back"), {"block_time_ms": 500, "flags": CALM, "sim": NO_OTHER_SOURCE}))
+@variants(**dict.fromkeys(("kept", "taken_back"), {"block_time_ms": 500, "sim": NO_OTHER_SOURCE}))
 def an_operators_rewind_is(s):
     """The only op-node with the operator's head is down when the halt ends. The chain waits for it, and doctor prints
     the command that brings the discarded blocks back instead."""
@@ -106,7 +105,7 @@ def an_operators_rewind_is(s):
     assert first["number"] == (head["number"] if is_kept else old_head) + 1, first
 
 
-@scenario(form=False, block_time_ms=500, flags=CALM)
+@scenario(form=False, block_time_ms=500)
 def unprintable_names_work_in_commands(s):
     """Both the real name and the one that the status shows select a member."""
     names = ["\u200eone", "tw\udce9", "-th\x9bree\u2028"]  # The second is not UTF-8.
@@ -138,7 +137,7 @@ def unprintable_names_work_in_commands(s):
     assert len(s.c.wait_sequencer().status()["servers"]) == 2
 
 
-HUNG_DISK = {"form": False, "flags": [*CALM, "--raft.snapshot-threshold=8", "--raft.snapshot-interval=1s",
+HUNG_DISK = {"form": False, "flags": ["--raft.snapshot-threshold=8", "--raft.snapshot-interval=1s",
                                       "--raft.trailing-logs=4"]}
 
 
@@ -165,7 +164,7 @@ def a_voter_with_a_hung_disk_can_be_removed(s):
     node.kill_tree()
 
 
-@scenario(flags=CALM)
+@scenario()
 def doctor_names_the_storage_after_a_new_genesis(s):
     """All op-nodes agree on the new chain, so no setting of theirs is wrong."""
     s.c.stop()

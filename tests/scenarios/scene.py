@@ -2,18 +2,15 @@
 fault."""
 import contextlib
 import dataclasses
-import os
 import pathlib
-import shutil
 import sys
-import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "tests/integration"))
-from support import check_logs, cl, show_logs, wall_ms
+from support import cl, wall_ms
 import preload
+from clusters import check_logs, finish
 from outside import OutsideNode
 
 BY_HAND = ["--raft.auto-rejoin=false"]  # for scenarios in which an emptied node has to stay out
@@ -133,18 +130,8 @@ class Scene:
             self.switch(n, elsync=1)  # it had to begin the chain in the other mode
 
     def finish(self):
-        running = [n.running() for n in self.c.nodes]
-        codes = [code for code, ran in zip(self.c.stop(), running) if ran]
-        assert not any(codes), f"exit codes after an ordered stop: {codes}"
-        for n in self.c.nodes:
-            if isinstance(n, OutsideNode):
-                n.stop_op_node()
-        time.sleep(0.1)
-        left = self.c.leftovers()
-        assert not left, f"processes left behind: {left}"
-        verdict = self.c.check_journals()
+        finish(self.c, [n for n in self.c.nodes if n.running()])
         check_logs(self.c)
-        print(f"  journals sound: {verdict['acknowledged']} blocks", flush=True)
 
     # ---- op-node simulators ----
 
@@ -303,7 +290,7 @@ class Scene:
 
     def cost(self, what, fault, recovered, within_s):
         """Runs fault() and recovered(), and asserts that blocks come again within that time. Prints the longest gap
-        between acknowledged blocks, keeps it for the table, and returns what recovered() returned."""
+        between acknowledged blocks, keeps it in `costs`, and returns what recovered() returned."""
         before_ms, start = wall_ms(), time.monotonic()
         fault()
         answer = recovered()
@@ -336,31 +323,11 @@ class Scene:
         assert longest_ms <= gap_ms, f"{what}: a gap of {longest_ms} ms, at most {gap_ms} ms are allowed"
 
 
-def play(entry, bin_dir, keep=False, like=cl.LIKES[0]):
-    """Runs one scenario and returns its measured costs. Raises when the outcome is wrong. With keep, data and logs
-    stay. `like` counts for a scenario that names no client itself."""
-    directory = tempfile.mkdtemp(prefix="op-conductor-scenario-")
-    os.chmod(directory, 0o755)  # a service's own user has to reach its files
-    start = time.monotonic()
-    print(f"== {entry.name}: {' '.join((entry.play.__doc__ or '').split())}", flush=True)
-    scene = Scene(bin_dir, entry.name, directory, **{"like": like, **entry.options})
-    passed = False
-    try:
+def play(entry, clusters, like=cl.LIKES[0]):
+    """Runs one scenario, and raises if the outcome is wrong. `like` counts for a scenario that names no client itself."""
+    scene = Scene(clusters.bin_dir, entry.name, clusters.directory(), **{"like": like, **entry.options})
+    with clusters.managing(scene.c):
         if scene.form:
             scene.begin()
         entry.play(scene)
         scene.finish()
-        passed = True
-    finally:
-        for n in scene.c.nodes:
-            if isinstance(n, OutsideNode):
-                n.stop_op_node()
-        scene.c.destroy()
-        if passed and not keep:
-            shutil.rmtree(directory, ignore_errors=True)
-        else:
-            if not passed:
-                show_logs(scene.c, 40)
-            print(f"  the data and logs are kept in {directory}")
-    print(f"== {entry.name}: passed in {time.monotonic() - start:.1f} s", flush=True)
-    return scene.costs

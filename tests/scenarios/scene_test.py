@@ -1,12 +1,13 @@
-#!/usr/bin/env python3
-"""Tests that Scene.quiet can fail: scene_test.py BIN_DIR"""
-import pathlib
-import sys
+"""Tests that Scene.quiet can fail."""
 import threading
 
-import scene
+import pytest
+
+from scene import scenario
 
 
+@pytest.mark.production_timing
+@scenario()
 def quiet_notices_a_gap(s):
     """Blocks stop for one of two seconds. So short a gap is within all limits except gap_ms."""
     lead = s.c.wait_sequencer()
@@ -21,7 +22,3 @@ def quiet_notices_a_gap(s):
         raise AssertionError("the gap was not noticed")
     finally:
         thaw.join()
-
-
-if __name__ == "__main__":
-    scene.play(scene.Scenario("quiet_notices_a_gap", quiet_notices_a_gap, {}), pathlib.Path(sys.argv[1]))

@@ -2,9 +2,14 @@
 import shutil
 import time
 
+import pytest
+
 from forming import empty_disk, own_dir
 from scene import BY_HAND, WitnessNode, cl, scenario
 import certificates
+
+# Nodes that are not ready delay the first election by up to six election timeouts.
+pytestmark = pytest.mark.production_timing
 
 ACTIVE = ["--raft.start-active"]
 
@@ -86,6 +91,7 @@ def a_list_forms_a_paused_cluster(s):
     s.wait_ready(*s.c.nodes[1:])
 
 
+@pytest.mark.smoke
 @scenario(form=False, flags=ACTIVE)
 def every_storage_is_lost_in_turn(s):
     """With TLS. One node is replaced, one loses its storage while it leads, one returns with --raft.bootstrap. Then all

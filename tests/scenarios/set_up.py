@@ -2,8 +2,12 @@
 import contextlib
 import time
 
+import pytest
+
 from blocks import wait_acknowledged
 from scene import OutsideNode, cl, scenario
+
+pytestmark = pytest.mark.production_timing
 
 
 def start_conductors(s, members):

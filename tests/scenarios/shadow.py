@@ -8,6 +8,8 @@ import threading
 import time
 from http.client import HTTPConnection
 
+import pytest
+
 from forming import empty_disk
 from go_stand_in import GoCluster, RefusalError, number_of
 from scene import OutsideNode, WitnessNode, cl, scenario, variants, wall_ms
@@ -115,6 +117,7 @@ def refusal(call):
     raise AssertionError("the call has succeeded")
 
 
+@pytest.mark.production_timing
 @scenario(**UNMANAGED)
 def a_shadow_leaves_op_node_alone(s):
     """No command, restart or crash of a shadowing cluster reaches op-node or changes the Go cluster."""
@@ -152,6 +155,7 @@ def a_shadow_leaves_op_node_alone(s):
         assert not t.commands_since(since_ms), t.commands_since(since_ms)
 
 
+@pytest.mark.smoke
 @scenario(**UNMANAGED)
 def a_shadow_forwards_calls(s):
     """Go's methods need no token, and only Go answers them. The reports say who is in charge."""
@@ -356,6 +360,7 @@ def a_switch_is_interrupted(s):
             t.wait_switchable("on", "off")
 
 
+@pytest.mark.production_timing
 @scenario(**UNMANAGED)
 def a_hand_back_just_after_a_failover(s):
     """The former leader is still in hold-down when Go takes charge. That does not prevent the next takeover."""
@@ -375,6 +380,7 @@ def a_hand_back_just_after_a_failover(s):
         t.switch("take-over")
 
 
+@pytest.mark.production_timing
 @scenario(**UNMANAGED)
 def a_shadow_loses_its_storage(s):
     """An emptied node forwards commits while Go is in charge, and no longer after a takeover. If all are emptied then,

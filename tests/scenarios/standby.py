@@ -3,6 +3,8 @@ import json
 import re
 import time
 
+import pytest
+
 from scene import cl, scenario
 from self_repair import ACTIVE, begin, listed, replace, voters
 
@@ -31,6 +33,7 @@ def assert_membership_stays(node):
     assert node.call("conductor_clusterMembership") == before
 
 
+@pytest.mark.production_timing
 @scenario(nodes=4, form=False, flags=ACTIVE + AUTOMATIC)
 def a_standby_replaces_a_dead_voter(s):
     """The chain then survives a second failure. An initial member returns as a standby, even with an empty disk."""
@@ -49,6 +52,7 @@ def a_standby_replaces_a_dead_voter(s):
         wait_voters(lead, second, standby)
 
 
+@pytest.mark.smoke
 @scenario(nodes=4, flags=AUTOMATIC)
 def a_drained_standby_is_not_promoted(s):
     """It is promoted after the drain has ended."""
@@ -61,6 +65,7 @@ def a_drained_standby_is_not_promoted(s):
     wait_voters(lead, second, standby)
 
 
+@pytest.mark.production_timing
 @scenario(nodes=4, form=False, flags=ACTIVE + AUTOMATIC)
 def an_optional_member_returns_its_vote(s):
     """As in a StatefulSet: after a replacement, scaling down still leaves three voters."""

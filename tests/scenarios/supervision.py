@@ -7,6 +7,8 @@ import socket
 import threading
 import time
 
+import pytest
+
 from scene import OutsideNode, cl, scenario, wall_ms
 import flood
 
@@ -45,7 +47,8 @@ def problems(node):
 
 # ---- readers ----
 
-@scenario(form=False, block_time_ms=1000, payload_bytes=100_000, flags=["--raft.heartbeat-timeout=1s"])
+@pytest.mark.alone
+@scenario(form=False, block_time_ms=1000, payload_bytes=100_000)
 def readers_of_the_newest_payload(s):
     """500 clients poll the newest payload. They are all served, and no commit fails."""
     request = flood.call("conductor_latestUnsafePayload", token=begin_with_token(s))
@@ -60,19 +63,22 @@ def largest_reads(s, token):
         assert flood.run(lead.rpc_port, flood.largest_read(token), 8, 5)
 
 
-@scenario(form=False, block_time_ms=1000, payload_bytes=100_000, flags=["--raft.heartbeat-timeout=1s"])
+@pytest.mark.alone
+@scenario(form=False, block_time_ms=1000, payload_bytes=100_000)
 def largest_reads_with_tokens(s):
     """Eight clients with a read token send requests of 64 MiB. No commit fails."""
     largest_reads(s, begin_with_token(s))
 
 
-@scenario(block_time_ms=1000, payload_bytes=100_000, flags=["--raft.heartbeat-timeout=1s"])
+@pytest.mark.alone
+@scenario(block_time_ms=1000, payload_bytes=100_000)
 def largest_reads_without_tokens(s):
     """Eight clients send requests of 64 MiB to a conductor on which everybody may commit. No commit fails."""
     largest_reads(s, None)
 
 
-@scenario(block_time_ms=1000, payload_bytes=2_000_000, flags=["--raft.heartbeat-timeout=1s"])
+@pytest.mark.alone
+@scenario(block_time_ms=1000, payload_bytes=2_000_000)
 def readers_that_never_read(s):
     """Clients ask for large answers and leave them unread, while others send large requests. rpcd keeps its limit."""
     with no_commit_fails(s) as lead, \
@@ -122,6 +128,7 @@ def l1_answers_with_many_small_values(s):
 
 # ---- op-node hangs ----
 
+@pytest.mark.production_timing
 @scenario(flags=HANG_TIMEOUT)
 def managed_op_nodes_hang_in_turn(s):
     """The op-node of each leader is frozen in turn. Each is restarted, and its goroutine dump is in the log."""
@@ -144,6 +151,7 @@ def move_to_a_new_node(s, frozen):
         s.transfer(lead, s.others(*frozen)[0])
 
 
+@pytest.mark.production_timing
 @scenario(flags=HANG_TIMEOUT)
 def hung_op_nodes_that_are_spared(s):
     """An op-node that answers nothing is not restarted while it commits blocks, or while its conductor is paused."""
@@ -174,6 +182,7 @@ def slow_op_node_is_not_restarted(s):
     assert node.status()["health_reason"] == "node_unreachable" and node.child_pid("op-node") == pid
 
 
+@pytest.mark.production_timing
 @scenario(form=False, kinds=UNMANAGED, sim=["--l1-block-time-ms=2000"])
 def doctor_names_a_hung_op_node(s):
     """An unmanaged op-node is frozen for 35 s. doctor says that it hangs, and blames neither L1 nor its lag. The
@@ -239,6 +248,7 @@ def admin_socket_is_deleted(s):
 
 # ---- restarts ----
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=1000)
 def rpcd_dies_every_few_seconds(s):
     """The leader's rpcd is killed every 4 s. Its restart backoff does not grow, so no block is missed."""
@@ -250,6 +260,7 @@ def rpcd_dies_every_few_seconds(s):
     assert not s.c.journal_events("commit_failed", since)
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=1000)
 def rpcd_hangs_every_few_seconds(s):
     """The leader's rpcd hangs twice, 5 s apart. Another voter takes over."""
@@ -262,7 +273,7 @@ def rpcd_hangs_every_few_seconds(s):
     s.wait_ready(lead)
 
 
-@scenario(flags=["--raft.heartbeat-timeout=1s"])
+@scenario()
 def restart_right_after_a_kill(s):
     """A conductor is killed and started again at once, also while its op-node needs 3 s to stop. It always comes up."""
     node = s.others(s.c.wait_sequencer())[0]

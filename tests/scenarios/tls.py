@@ -4,12 +4,13 @@ import pathlib
 import shutil
 import time
 
+import pytest
+
 import certificates
 from elections import links, ramp_up
 from scene import cl, scenario
 
-# An election on a busy machine would look like a cost of the change.
-NO_ELECTIONS = ["--raft.heartbeat-timeout=1s"]
+pytestmark = pytest.mark.production_timing
 
 
 class Files:
@@ -69,7 +70,7 @@ def peer_connections(s):
     return {(row[1], row[2]) for row in rows if row[3] == "01" and int(row[2][-4:], 16) in ports}
 
 
-@scenario(block_time_ms=500, flags=NO_ELECTIONS)
+@scenario(block_time_ms=500)
 def plain_to_tls(s):
     """A running cluster changes over to TLS, gets certificates that replace expiring ones, and changes to another
     authority. No block is missed."""
@@ -104,7 +105,7 @@ def plain_to_tls(s):
     s.wait_ready(lead)
 
 
-@scenario(form=False, block_time_ms=1000, flags=NO_ELECTIONS)
+@scenario(form=False, block_time_ms=1000, flags=["--raft.heartbeat-timeout=1s"])
 def renewal_on_long_links(s):
     """A round trip takes 600 ms, so a new connection takes longer than the election timeout. All certificates are
     renewed at once, and the leader stays."""
@@ -131,7 +132,7 @@ def renewal_on_long_links(s):
         s.c.stop()
 
 
-@scenario(block_time_ms=500, flags=NO_ELECTIONS)
+@scenario(block_time_ms=500)
 def wrong_certificates(s):
     """New files with mistakes are not used. A node whose certificate the others refuse costs no block."""
     ca, other = (certificates.Authority(s.c.dir / name, name) for name in ("ca", "other"))

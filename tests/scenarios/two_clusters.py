@@ -4,8 +4,12 @@ import signal
 import threading
 import time
 
+import pytest
+
 from runbooks import ctl, force_new_cluster, form
 from scene import BY_HAND, OutsideNode, cl, scenario
+
+pytestmark = pytest.mark.production_timing
 
 
 def sequences_alone(s, node, seconds):

@@ -5,7 +5,11 @@ import socket
 import threading
 import time
 
+import pytest
+
 from scene import OutsideNode, cl, scenario, wall_ms
+
+pytestmark = pytest.mark.production_timing
 
 NO_PEERS = {"peers_connected": 0}
 
@@ -15,6 +19,7 @@ def leaders_between(s, since_ms):
     return {n.name for n in s.c.nodes if s.count(n, "sequencer_started", since_ms)}
 
 
+@pytest.mark.smoke
 @scenario()
 def two_unhealthy_and_one_healthy(s):
     """Two nodes are unhealthy, one is healthy. Leadership goes straight to the healthy one, and does not bounce between
@@ -88,6 +93,7 @@ def leader_unhealthy_and_others_paused(s):
     third.call("conductor_resume")
 
 
+@pytest.mark.smoke
 @scenario(flags=["--healthcheck.unsafe-interval=2"])
 def unhealthy_leader_whose_head_stands_still(s):
     """The leader builds no more blocks. Another node takes over."""
@@ -133,6 +139,7 @@ def supervisor_stands_still(s):
     assert s.count(lead, "sequencer_stopped", before) == 0, "the sequencer was stopped for nothing"
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario()
 def stop_hangs(s):
     """The old leader's op-node stops its sequencer but never answers admin_stopSequencer. Leadership moves all the
@@ -148,6 +155,7 @@ def stop_hangs(s):
     s.wait_ready(lead)
 
 
+@pytest.mark.other_clients("follow", "elsync")  # The Rust clients need a restart instead of a stop.
 @scenario()
 def old_leader_does_not_stop(s):
     """The old leader's op-node hangs and cannot be told to stop. Another node sequences, the old sequencer gets no
@@ -232,6 +240,7 @@ def leader_slow_but_alive(s):
         s.switch(lead, **dict.fromkeys(switch, 0))
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(form=False, kinds={i: OutsideNode for i in range(3)})
 def op_node_that_is_not_ours_dies(s):
     """An op-node that op-conductor does not run itself dies. The conductor notices by the closed connections, before
@@ -289,6 +298,7 @@ class Door:
             s.close()
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(form=False)
 def execution_client_dies(s):
     """The leader's execution client dies, but op-node lives on. Another node takes over as soon as the client cannot be

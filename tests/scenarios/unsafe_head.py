@@ -4,6 +4,8 @@ import os
 import signal
 import time
 
+import pytest
+
 from scene import cl, scenario, wall_ms
 
 
@@ -62,6 +64,7 @@ def rebuild(s):
 IMPATIENT = {i: ["--conductor.rpc-timeout-ms=100"] for i in range(3)}
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500, node_sim=IMPATIENT, flags=["--rpc.commit-timeout=100ms"])
 def same_height_rebuild_after_a_commit_timeout(s):
     """A commit times out although its block was replicated, and op-node builds another block of the same height. The
@@ -70,6 +73,7 @@ def same_height_rebuild_after_a_commit_timeout(s):
     assert first != last, "the rebuilt block did not replace the one that was never acknowledged"
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500, node_sim=IMPATIENT)
 def same_height_rebuild_after_a_lost_answer(s):
     """A block was acknowledged, but the answer did not reach op-node, which builds another one. The acknowledged block
@@ -78,6 +82,7 @@ def same_height_rebuild_after_a_lost_answer(s):
     assert first == last, "an acknowledged block was replaced"
 
 
+@pytest.mark.production_timing
 @scenario()
 def step_back_without_reason(s):
     """op-node drops five acknowledged blocks without a reason. It gets them back, and none is lost."""
@@ -91,6 +96,7 @@ def step_back_without_reason(s):
     assert not lost, f"acknowledged blocks were lost: {lost}"
 
 
+@pytest.mark.production_timing
 @scenario()
 def another_block_at_the_same_height(s):
     """The new leader's execution client has another block at the height of the consensus head. Its sequencer does not
@@ -107,6 +113,8 @@ def another_block_at_the_same_height(s):
     s.wait_caught_up(target)
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @scenario()
 def stale_sequencer_leads_again(s):
     """A sequencer hangs, another node takes over, and later the first one leads again. Its old block is refused, and it
@@ -132,6 +140,8 @@ def stale_sequencer_leads_again(s):
     cl.wait_for(lambda: len(s.sequencing_nodes()) == 1, 10, "one sequencer")
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @scenario()
 def re_election_with_the_sequencer_running(s):
     """The leader's consensus worker dies, and the same node is elected again. Its sequencer keeps running, and no block
@@ -149,6 +159,8 @@ def re_election_with_the_sequencer_running(s):
     assert not any(s.count(n, "sequencer_started", before) for n in others), "another node sequenced"
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
+@pytest.mark.production_timing
 @scenario()
 def majority_lost_for_a_moment(s):
     """The consensus workers of both followers are frozen for longer than an election timeout. Afterwards one node leads
@@ -184,6 +196,7 @@ def override_ends_with_the_client_ahead(s):
            lambda: (s.wait_moving(12, 40), s.c.wait_sequencer(20))[1], 45)
 
 
+@pytest.mark.smoke
 @scenario()
 def commits_of_a_follower_are_refused(s):
     """A second sequencer runs beside a follower. Its blocks are refused and never gossiped."""
@@ -244,6 +257,7 @@ def refuse_a_block(s, recover):
     s.leads_for(new, 5)
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500, node_sim=FAST_L1, flags=["--raft.drop-refused-blocks"])
 def refused_blocks_are_dropped(s):
     """Two of three execution clients find the leader's blocks invalid. The cluster goes back to the last block that they
@@ -251,6 +265,7 @@ def refused_blocks_are_dropped(s):
     refuse_a_block(s, lambda lead: None)
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=500, node_sim=FAST_L1)
 def refused_blocks_and_an_operator(s):
     """The same, but an operator decides. `doctor` names the block, and the command that goes back."""
@@ -264,6 +279,7 @@ def refused_blocks_and_an_operator(s):
     refuse_a_block(s, recover)
 
 
+@pytest.mark.production_timing
 @scenario(block_time_ms=100, flags=["--raft.max-level=2"], sim=["--l1-block-time-ms=2000", "--sim=safe_after_blocks=4000"])
 def all_clients_lost_too_many_blocks(s):
     """All execution clients lose 150 unsafe blocks at once, more than the conductors keep at level 2. `doctor` says so,

@@ -1,7 +1,11 @@
 """Leaders that will not sequence, or whose blocks do not get through. Another node must take over."""
 import time
 
+import pytest
+
 from scene import cl, scenario
+
+pytestmark = pytest.mark.production_timing
 
 
 def only_the_idle_one_can_win(s, idle, leader, third):
@@ -60,6 +64,7 @@ def paused_leader_whose_sequencer_is_stopped(s):
     assert s.c.wait_sequencer(10) is lead
 
 
+@pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario()
 def leader_whose_rpcd_keeps_dying(s):
     """The leader's rpcd dies. Once does no harm. When it dies again and again, another node takes over."""

@@ -1,5 +1,5 @@
 # Linters and static analysis. Some inspect the release build, which tests/check makes first.
-set_property(DIRECTORY PROPERTY LABELS check)
+set_property(DIRECTORY PROPERTY LABELS linters)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME static.clang_format COMMAND sh ${here}/clang_format.sh)
 add_test(NAME static.clang_tidy COMMAND python3 ${here}/clang_tidy.py ${CMAKE_BINARY_DIR})

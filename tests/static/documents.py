@@ -2,7 +2,7 @@
 """Checks the manual, the changelog and the tests' READMEs: documents.py [FOLDER with these documents]
 
 * every link leads to a file, and to a heading in it;
-* every file of the project, every command of conductorctl and every scenario that is named exists;
+* every file of the project, every command of conductorctl and every test that is named exists;
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
 * every log line that an alert names is written by the program;
 * every page and heading that the code or an earlier release names exists;
@@ -18,6 +18,9 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/runner"))
+import catalog
+
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total", "syncmode.offset-el-safe",
             "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
@@ -85,9 +88,10 @@ def check_paths(code, paths):
             yield f"there is no {word}"
 
 
-def check_commands(code, scenarios, commands):
-    for arguments in re.findall(r"tests/scenarios/run((?: +\w+)*)", code):
-        yield from (f"there is no scenario {name}" for name in arguments.split() if name not in scenarios | {"NAME"})
+def check_commands(code, tests, commands):
+    for name in re.findall(r"tests/(?:run|check) +([a-z][\w./:]*)", code):
+        if not catalog.find(tests, name, ROOT / "build/asan"):
+            yield f"there is no test {name}"
     for name in re.findall(r"\bconductorctl(?: +--\w+ +\S+)* +([a-z][a-z-]*)", code):
         if name not in commands:
             yield f"conductorctl has no command {name}"
@@ -169,8 +173,8 @@ def main():
     paths = tracked_paths()
     others = "\n".join((ROOT / p).read_text(encoding="utf-8", errors="replace") for p in paths
                        if (ROOT / p).is_file() and not p.endswith((".md", ".png")))
-    names = NOT_OURS | set(FLAG_OR_NAME.findall(others + " ".join(paths)))
-    scenarios = {line.split()[0] for line in output_of("tests/scenarios/run", "--list").splitlines()}
+    tests = catalog.list_ctest(ROOT / "build/asan") + catalog.list_pytest()
+    names = NOT_OURS | set(FLAG_OR_NAME.findall(others + " ".join([*paths, *map(str, tests)])))
     completion = (ROOT / "packaging/completion/_conductorctl").read_text(encoding="utf-8")
     commands = re.search(r"1:command:\(([^)]*)\)", completion).group(1).split()
     alerts = (ROOT / "packaging/prometheus/op-conductor-alerts.yml").read_text(encoding="utf-8")
@@ -185,7 +189,7 @@ def main():
         found = list(check_links(page, text, documents))
         for code in CODE.findall(text):
             found += check_paths(code, paths)
-            found += check_commands(code, scenarios, commands)
+            found += check_commands(code, tests, commands)
             found += (f"{name} occurs nowhere else" for name in FLAG_OR_NAME.findall(code) if name not in names)
         errors += (f"{page.relative_to(folder)}: {error}" for error in dict.fromkeys(found))
     print("\n".join(errors) if errors else "the documents name only what exists")

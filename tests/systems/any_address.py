@@ -1,16 +1,27 @@
-"""0.0.0.0 includes IPv6, and IPv4 clients look as ever: any_address.py BIN_DIR"""
+"""0.0.0.0 includes IPv6, and IPv4 clients look as ever."""
 import contextlib
 import http.client
 import pathlib
 import socket
 import subprocess
-import sys
 
-from surroundings import certificates, cl, enter_namespace, skip, support, unstarted_cluster
+import pytest
+
+import certificates
+import cluster as cl
+import support
+
+pytestmark = [pytest.mark.namespaces("net"),
+              pytest.mark.skipif(not pathlib.Path("/proc/sys/net/ipv6").exists(), reason="this kernel has no IPv6")]
 
 # Of this test's own network namespace.
 OWN_V4, OTHER_V4, OWN_V6, OTHER_V6 = "192.0.2.1", "192.0.2.2", "2001:db8::1", "2001:db8:aaaa:bbbb:cccc:dddd:eeee:ffff"
 TAKEN = "Listening on IPv4 only"
+
+
+def add_addresses():
+    for address in (OWN_V4, OTHER_V4, OWN_V6, OTHER_V6):
+        subprocess.run(["ip", "address", "add", address, "dev", "lo", *["nodad"] * (":" in address)], check=True)
 
 
 def set_ipv6(name, value):
@@ -30,9 +41,9 @@ def get(host, port, source):
 
 
 @contextlib.contextmanager
-def conductor(before=lambda c, ports: []):
+def conductor(clusters, before=lambda c, ports: []):
     """Yields the node and its ports. `before` returns more flags."""
-    with unstarted_cluster() as c:
+    with clusters.unstarted(nodes=1, block_time_ms=250, payload_bytes=1000) as c:
         n = c.nodes[0]
         metrics, relay, source = cl.free_ports(3)
         ports = (n.rpc_port, n.consensus_port, metrics, relay)
@@ -46,11 +57,13 @@ def conductor(before=lambda c, ports: []):
         assert n.stop() == 0
 
 
-def both_kinds():
+def test_both_kinds(clusters):
     def with_tls(c, _):
         return certificates.rpc_flags(*certificates.Authority(c.dir / "ca").issue("localhost"))
 
-    with conductor(with_tls) as (n, ports):
+    add_addresses()
+    set_ipv6("bindv6only", 1)
+    with conductor(clusters, with_tls) as (n, ports):
         assert all(accepts("::1", port) for port in ports)
         for host, source, status in (("127.0.0.1", "127.0.0.2", 200), (OWN_V4, OWN_V4, 200), (OWN_V4, OTHER_V4, 403),
                                      ("::1", "::1", 200), (OWN_V6, OWN_V6, 200), (OWN_V6, OTHER_V6, 403)):
@@ -64,50 +77,42 @@ def both_kinds():
         assert "::ffff" not in n.log_text() and TAKEN not in n.log_text()
 
 
-def who_asked():
-    with conductor(lambda c, _: c.use_tokens() or []) as (n, _):
+def test_who_asked(clusters):
+    add_addresses()
+    with conductor(clusters, lambda c, _: c.use_tokens() or []) as (n, _):
         for host in ("127.0.0.1", OTHER_V6):
             cl.rpc(n.rpc_port, "conductor_pause", host=host, secret=n.cluster.secret, timeout=30)
             support.wait_logged(n, f' from {host}"')
 
 
-def ipv6_side_is_taken():
+def test_ipv6_side_is_taken(clusters):
     """The releases before started beside such a program."""
+    add_addresses()
     with contextlib.ExitStack() as stack:
         def take(_, ports):
             for host, port in zip(("::", "::", "::1", "::1"), ports):
                 stack.enter_context(socket.create_server((host, port), family=socket.AF_INET6))
             return []
 
-        with conductor(take) as (n, ports):
+        with conductor(clusters, take) as (n, ports):
             cl.wait_for(lambda: n.log_text().count(TAKEN) == len(ports), 10, "a warning for each port")
 
 
-def without_ipv6(launcher):
+def check_without_ipv6(clusters, launcher):
     def launch(c, _):
         c.nodes[0].enter = launcher
         return []
 
-    with conductor(launch) as (n, _):
+    with conductor(clusters, launch) as (n, _):
         assert TAKEN not in n.log_text()
 
 
-def main():
-    enter_namespace("net")
-    if not pathlib.Path("/proc/sys/net/ipv6").exists():
-        skip("this kernel has no IPv6")
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    for address in (OWN_V4, OTHER_V4, OWN_V6, OTHER_V6):
-        subprocess.run(["ip", "address", "add", address, "dev", "lo", *["nodad"] * (":" in address)], check=True)
-    set_ipv6("bindv6only", 1)
-    both_kinds()
-    set_ipv6("bindv6only", 0)
-    who_asked()
-    ipv6_side_is_taken()
-    without_ipv6([sys.argv[2], "ipv6"])
+def test_kernel_without_ipv6(clusters, build_dir):
+    add_addresses()
+    check_without_ipv6(clusters, [build_dir / "tests/older-kernel", "ipv6"])
+
+
+def test_ipv6_is_disabled(clusters):
+    add_addresses()
     set_ipv6("conf/all/disable_ipv6", 1)
-    without_ipv6([])
-
-
-if __name__ == "__main__":
-    main()
+    check_without_ipv6(clusters, [])

@@ -1,15 +1,17 @@
-"""The system's certificate authorities and names, where each distribution keeps them: distributions.py BIN_DIR"""
+"""The system's certificate authorities and names, where each distribution keeps them."""
 import contextlib
 import os
 import pathlib
-import shutil
 import socket
 import ssl
 import subprocess
-import tempfile
 import threading
 
-from surroundings import certificates, cl, enter_namespace, unstarted_cluster
+import pytest
+
+import certificates
+import cluster as cl
+import own_namespaces
 
 NAME = "op-node.test"
 RHEL = "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
@@ -77,15 +79,17 @@ def ask(c, server, env):
                           text=True, timeout=30, check=False).stderr
 
 
-def main():
-    enter_namespace("mount")
+@pytest.mark.skipif(os.geteuid() != 0, reason="this test needs root")
+@pytest.mark.namespaces("mount")
+def test_layouts(clusters):
+    assert own_namespaces.is_inside(), "this test would hide the machine's own /etc"
     os.environ.update(SSL_CERT_FILE="", SSL_CERT_DIR="")
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="op-conductor-test-"))
+    directory = clusters.directory()
     ours, foreign = (certificates.Authority(directory / name, name) for name in ("ours", "foreign"))
     own = ours.issue(NAME)
     for name, (file, links) in LAYOUTS.items():
         print(name, flush=True)
-        with system(file, links, ours), unstarted_cluster() as c:
+        with system(file, links, ours), clusters.unstarted(nodes=1, block_time_ms=250, payload_bytes=1000) as c:
             for_ctl, for_worker = Server(*own), Server(*own)
             c.nodes[0].start(extra=[f"--node.rpc={for_worker.url}"])
             said = ask(c, for_ctl, {})
@@ -93,8 +97,3 @@ def main():
             said = ask(c, for_ctl, {"SSL_CERT_FILE": str(foreign.cert), "SSL_CERT_DIR": str(foreign.dir)})
             assert "SSL certificate problem" in said, said
             cl.wait_for(lambda: for_worker.requests, 20, "healthd to trust the server")
-    shutil.rmtree(directory)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,11 +1,17 @@
-"""Certificates as cert-manager and company authorities issue them: issued_certificates.py BIN_DIR"""
+"""Certificates as cert-manager and company authorities issue them."""
 import itertools
 import pathlib
 import signal
 import ssl
 import subprocess
 
-from surroundings import certificates, cl, support, unstarted_cluster
+import pytest
+
+import certificates
+import cluster as cl
+import support
+
+pytestmark = pytest.mark.sanitizers
 
 DOMAIN = "op-conductor.ns.svc.cluster.local"
 EC = ("ecparam", "-genkey", "-name", "P-256")  # SEC1, behind a block of parameters
@@ -142,13 +148,9 @@ def cluster(c, root, issuing):
     assert c.stop() == [0] * 3
 
 
-def main():
-    with unstarted_cluster(3) as c:
+def test_issued_certificates(clusters):
+    with clusters.unstarted(block_time_ms=250, payload_bytes=1000) as c:
         root = Issued(c.dir, None, "/CN=root", CA)
         issuing = Issued(c.dir, root, "/CN=issuing", CA)
         checks(c, root, issuing)
         cluster(c, root, issuing)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,17 +1,28 @@
-"""A conductor on kernels that lack system calls: older_kernels.py BIN_DIR OLDER_KERNEL"""
+"""A conductor on kernels that lack system calls."""
 import ctypes
 import errno
+import functools
 import os
 import re
 import subprocess
-import sys
 
-from surroundings import SKIPPED, cl, skip, support, unstarted_cluster
+import pytest
 
-LAUNCHER = sys.argv[2]
+import cluster as cl
+import support
+
+CANNOT_PRETEND = 77  # The exit code of older_kernel.c.
 ABOUT_SANDBOX = re.compile("Landlock|seccomp|sandbox")
 PARTS = {3: "truncating files (Linux 6.2)", 4: "TCP ports (Linux 6.7)",
          6: "signals and abstract sockets (Linux 6.12)", 9: "Unix sockets (Linux 7.1)"}
+
+
+@pytest.fixture
+def launcher(build_dir):
+    program = build_dir / "tests/older-kernel"
+    if subprocess.run([program, "landlock=1", "true"], check=False).returncode == CANNOT_PRETEND:
+        pytest.skip("this kernel cannot pretend to be an older one")
+    return program
 
 
 def landlock_version():
@@ -24,11 +35,11 @@ def ready_healthd(n):
     return next((x["pid"] for x in n.status()["children"] if x["name"] == "healthd" and x["state"] == "running"), None)
 
 
-def run_on(lacks):
+def run_conductor(clusters, launcher, lacks):
     """Starts a conductor, and replaces a worker. Returns the lines of the log that are about the sandbox."""
-    with unstarted_cluster() as c:
+    with clusters.unstarted(nodes=1, block_time_ms=250, payload_bytes=1000) as c:
         n = c.nodes[0]
-        n.enter = ["sh", "-c", 'exec "$@" 9<"$0"', __file__, LAUNCHER, lacks]  # no child may get fd 9
+        n.enter = ["sh", "-c", 'exec "$@" 9<"$0"', __file__, launcher, lacks]  # no child may get fd 9
         n.start(bootstrap=True, extra=["--log.format=logfmt"])
         n.wait_leading()
         cl.wait_for(lambda: ready_healthd(n), 20, "the first healthd")
@@ -48,21 +59,19 @@ def expect(lines, *wanted):
         assert all(text in line for text in texts), (line, texts)
 
 
-def without_pidfds():
+def test_without_pidfds(clusters, launcher):
     """Linux 5.3 has pidfd_open, but cannot wait for a pidfd."""
     for lack in ("pidfd_open", f"pidfd_send_signal={errno.EPERM}", f"waitid={errno.EINVAL}"):
-        with unstarted_cluster() as c:
+        with clusters.unstarted(nodes=1, block_time_ms=250, payload_bytes=1000) as c:
             n = c.nodes[0]
-            n.enter = [LAUNCHER, lack]
+            n.enter = [launcher, lack]
             n.start(bootstrap=True)
             assert n.process.wait(20) == 1
             support.wait_logged(n, "needs Linux 5.4")
 
 
-def main():
-    if subprocess.run([LAUNCHER, "landlock=1", "true"], check=False).returncode == SKIPPED:
-        skip("this kernel cannot pretend to be an older one")
-    without_pidfds()
+def test_without_sandbox_features(clusters, launcher):
+    run_on = functools.partial(run_conductor, clusters, launcher)
     expect(run_on(f"close_range={errno.EINVAL},landlock_create_ruleset,seccomp,subreaper"),  # as in qemu-user
            ("lvl=warn", "all files", "Linux 5.13"), ("lvl=warn", "all system calls", "CONFIG_SECCOMP_FILTER"))
     expect(run_on(f"close_range,landlock_create_ruleset={errno.EOPNOTSUPP}"), ("lvl=warn", "all files", "lsm="))
@@ -74,7 +83,3 @@ def main():
     if landlock_version() >= max(PARTS):  # what the supervisor cannot foresee, each worker says
         lines = run_on(f"landlock_restrict_self={errno.EPERM}")
         expect(lines, *[("lvl=warn", "This process can open all files")] * 4)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
-"""What surface.txt only names must also do its job. This tries the commands and routes that no other test uses:
-commands.py BIN_DIR
-"""
+"""What surface.txt only names must also do its job. This tries the commands and routes that no other test uses."""
 import contextlib
 import http.client
 import json
@@ -12,10 +9,13 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 
-from releases import cl, support, wait_ready
+import pytest
+
+from releases import cl, wait_ready
 from surface import CALL, JSON, LARGE_VALUES, request
+
+pytestmark = pytest.mark.sanitizers
 
 PAGE = "https://dashboard.example"
 
@@ -210,8 +210,8 @@ def restored_member(c, node):
     cl.wait_for(lambda: all(n.status()["level"] == n.status()["highest_level"] for n in c.nodes), 20, "the hold to end")
 
 
-def commands(bin_dir):
-    with support.running_cluster(bin_dir, block_time_ms=500, payload_bytes=2000, flags=["--raft.max-level=2"]) as c:
+def test_commands(clusters):
+    with clusters.running(block_time_ms=500, payload_bytes=2000, flags=["--raft.max-level=2"]) as c:
         c.flags.clear()  # a cluster that has used level 3 stays there, so one node holds it back all the time
         node = c.nodes[0]
         for other in c.nodes[1:]:
@@ -225,7 +225,3 @@ def commands(bin_dir):
                      restored_member, pages_need_tokens):
             print(step.__name__, flush=True)
             step(c, node)
-
-
-if __name__ == "__main__":
-    sys.exit(support.run_cases({"commands": commands}, sys.argv))

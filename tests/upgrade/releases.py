@@ -8,7 +8,7 @@ import types
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path.insert(0, str(ROOT / "tests/integration"))
+sys.path[:0] = [str(ROOT / "tests" / name) for name in ("integration", "conformance")]
 support = importlib.import_module("support")
 cl = support.cl
 

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Opens what each release has stored: stored.py BIN_DIR [CASE…]
+"""Opens what each release has stored.
 
 stored/COMMIT.tar.xz has the storage of three members, and what that release said of it. `run --record` makes the
 file of a new release. Never make an old one again: it is the evidence.
@@ -15,11 +14,16 @@ import pathlib
 import shutil
 import struct
 import subprocess
-import sys
 import tempfile
 import time
 
-from releases import HERE, RELEASES, cl, run, support, use
+import pytest
+
+from releases import HERE, RELEASES, cl, run, use
+
+# Without op-nodes, each election waits for six election timeouts.
+# The tests share fixed ports, and waiting for those inside a test would count against its timeout.
+pytestmark = [pytest.mark.sanitizers, pytest.mark.production_timing, pytest.mark.xdist_group("stored_ports")]
 
 hard_forks = importlib.import_module("hard_forks")
 
@@ -58,27 +62,22 @@ def unpack(archive, directory):
 
 
 @contextlib.contextmanager
-def cluster(bin_dir, release=None, sparse=True, **options):
+def cluster(clusters, release=None, sparse=True, **options):
     """Three voters and a standby at the fixed addresses, not started, with the storage of that release."""
-    with open(PORTS_LOCK, "w") as lock, tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory:
+    with open(PORTS_LOCK, "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if release and sparse:
-            subprocess.run(["cp", "-aT", unpacked(archive_of(release)).name, directory], check=True)
-        elif release:
-            unpack(archive_of(release), directory)
-        with cl.Cluster(directory, nodes=4, bin_dir=bin_dir, payload_bytes=300, **options) as c:
+        with clusters.unstarted(nodes=4, payload_bytes=300, **options) as c:
+            if release and sparse:
+                subprocess.run(["cp", "-aT", unpacked(archive_of(release)).name, c.dir], check=True)
+            elif release:
+                unpack(archive_of(release), c.dir)
             for node, port in zip(c.nodes, PORTS):
                 node.consensus_port = port
             c.told = json.loads((c.dir / "told.json").read_text()) if release else None
-            try:
-                yield c
-                running = [n for n in c.nodes if n.running()]
-                c.stop()
-                assert all(n.process.returncode in (0, EXIT_CONFIG) for n in running), "a node did not stop in order"
-                support.check_logs(c)
-            except BaseException:
-                support.show_logs(c, 25)
-                raise
+            yield c
+            running = [n for n in c.nodes if n.running()]
+            c.stop()
+            assert all(n.process.returncode in (0, EXIT_CONFIG) for n in running), "a node did not stop in order"
 
 
 def storage(node):
@@ -110,9 +109,9 @@ def commit_record_v2(leader):
     return block
 
 
-def record(release, old_bin, bin_dir):
+def record(release, old_bin, clusters):
     """The release stores snapshots, a standby, a change of leader and an L1 reorg. One member is killed at the end."""
-    with cluster(bin_dir, block_time_ms=250, flags=SNAPSHOTS, sim_extra=["--l1-block-time-ms=1000"]) as c:
+    with cluster(clusters, block_time_ms=250, flags=SNAPSHOTS, sim_extra=["--l1-block-time-ms=1000"]) as c:
         standby = c.nodes.pop()
         for node in (*c.nodes, standby):
             use(node, old_bin)
@@ -180,9 +179,9 @@ def record_offsets(log):
     return [at for at in range(0, len(data), BLOCK) if data[at:at + 4] == data[:4]]
 
 
-def opens_whole(bin_dir):
+def test_opens_whole(clusters):
     for release in RELEASES:
-        with cluster(bin_dir, release, sparse=False) as c:
+        with cluster(clusters, release, sparse=False) as c:
             voters = c.nodes[:3]
             for _ in ("as the release has left it", "after the migration"):
                 start(*voters)
@@ -198,14 +197,14 @@ def opens_whole(bin_dir):
             assert "/end (last log position) is missing" in refusal(voters[0])
 
 
-def format_3_comes_with_level_3(bin_dir):
+def test_format_3_comes_with_level_3(clusters):
     """The standby, which never answers, holds the level. Afterwards the old window is kept as blocks."""
     def assert_whole(node):
         knows = knowledge(node)
         assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
         cl.wait_for(lambda: node.status()["kept"]["blocks"] >= knows["window"]["payloads"], 20, "the kept blocks")
 
-    with cluster(bin_dir, RELEASES[1], flags=[*SNAPSHOTS, "--raft.max-level=3"]) as c:
+    with cluster(clusters, RELEASES[1], flags=[*SNAPSHOTS, "--raft.max-level=3"]) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         start(*voters)
         assert all(knowledge(n) and format_of(n) == 1 for n in voters)
@@ -223,13 +222,13 @@ def format_3_comes_with_level_3(bin_dir):
         assert_whole(first)
 
 
-def format_4_comes_with_level_4(bin_dir):
+def test_format_4_comes_with_level_4(clusters):
     """From format 3. The blocks stay whole, and a backup has the halt."""
-    with cluster(bin_dir, RELEASES[1], flags=SNAPSHOTS) as c:
+    with cluster(clusters, RELEASES[1], flags=SNAPSHOTS) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         for level in (3, 4):
             for n in voters:
-                use(n, bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL=str(level))
+                use(n, clusters.bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL=str(level))
             start(*voters)
             assert all(knowledge(n) for n in voters)
             leader = c.wait_leader()
@@ -250,9 +249,9 @@ def format_4_comes_with_level_4(bin_dir):
         assert first.status()["halt"]["reason"] == "an exploit"
 
 
-def format_5_comes_with_level_5(bin_dir):
+def test_format_5_comes_with_level_5(clusters):
     """From format 4 as dec5e6c stored it. Blocks and halt stay, also in the first snapshot of the new format."""
-    with cluster(bin_dir, RELEASES[2], flags=SNAPSHOTS) as c:
+    with cluster(clusters, RELEASES[2], flags=SNAPSHOTS) as c:
         voters, first = c.nodes[:3], c.nodes[0]
         start(*voters)
         assert all(knowledge(n) and format_of(n) == 4 for n in voters)
@@ -269,9 +268,9 @@ def format_5_comes_with_level_5(bin_dir):
         cl.wait_for(lambda: first.status()["kept"]["blocks"] == knows["head"]["number"], 20, "the retained payloads")
 
 
-def record_2_comes_with_level_5(bin_dir):
+def test_record_2_comes_with_level_5(clusters):
     """On top of the records that dec5e6c stored. The block stays whole in a snapshot and in a backup."""
-    with cluster(bin_dir, RELEASES[2], flags=SNAPSHOTS) as c:
+    with cluster(clusters, RELEASES[2], flags=SNAPSHOTS) as c:
         voters = c.nodes[:3]
         start(*voters)
         assert all(knowledge(n) for n in voters)
@@ -291,9 +290,9 @@ def record_2_comes_with_level_5(bin_dir):
         assert knowledge(leader)["payload"] == block
 
 
-def losses_are_noticed(bin_dir):
+def test_losses_are_noticed(clusters):
     for release in RELEASES:
-        with cluster(bin_dir, release) as c:
+        with cluster(clusters, release) as c:
             first, second, third = c.nodes[:3]
             (storage(first) / "meta").unlink()
             assert "storage is damaged" in refusal(first)
@@ -307,10 +306,10 @@ def losses_are_noticed(bin_dir):
                         30, f"{release.name}: the missing log to be noticed")
 
 
-def a_cut_log_elects_no_shorter_one(bin_dir):
+def test_a_cut_log_elects_no_shorter_one(clusters):
     """Format 1 does not say how much was cut off. The second member stands for one that lagged by three entries."""
     for release, size in ((RELEASES[0], 0), (RELEASES[0], 2 * BLOCK + 100), *((r, 0) for r in RELEASES[1:])):
-        with cluster(bin_dir, release) as c:
+        with cluster(clusters, release) as c:
             cut, lagging, whole = c.nodes[:3]
             os.truncate(max(storage(cut).glob("*.log")), size)
             if release is RELEASES[0]:
@@ -336,16 +335,16 @@ def a_cut_log_elects_no_shorter_one(bin_dir):
                             f"{release.name}: {node.name} to get its entries back")
 
 
-def an_interrupted_migration_is_repeated(bin_dir):
-    with cluster(bin_dir, RELEASES[0]) as c:
+def test_an_interrupted_migration_is_repeated(clusters):
+    with cluster(clusters, RELEASES[0]) as c:
         (storage(c.nodes[0]) / "end.tmp").write_bytes(b"half")
         (storage(c.nodes[1]) / "end").write_bytes(bytes(100))
         start(*c.nodes[:2])
         assert knowledge(c.nodes[0]) == knowledge(c.nodes[1]) == c.told["knowledge"]
 
 
-def what_is_too_new_stays_untouched(bin_dir):
-    with cluster(bin_dir, RELEASES[-1]) as c:
+def test_what_is_too_new_stays_untouched(clusters):
+    with cluster(clusters, RELEASES[-1]) as c:
         first, second, third = c.nodes[:3]
         patch(storage(first) / "identity", 8, struct.pack("<I", 73) + bytes(300))  # a later one may be longer
         patch(max(storage(second).glob("*.snap")), 8, struct.pack("<I", 73))
@@ -360,10 +359,10 @@ def what_is_too_new_stays_untouched(bin_dir):
             assert fingerprint(storage(node)) == before and not list(c.dir.glob("copy*"))
 
 
-def backups_are_restored(bin_dir):
+def test_backups_are_restored(clusters):
     """Of each release: its own backup if it could make one, else one that today's programs make of its storage."""
     for release in RELEASES:
-        with cluster(bin_dir, release) as c:
+        with cluster(clusters, release) as c:
             node, backup = c.nodes[0], c.dir / "backup"
             if not backup.exists():
                 before = fingerprint(storage(node))
@@ -389,12 +388,3 @@ def backups_are_restored(bin_dir):
             said = node.ctl("restore", backup, storage(node), code=1)
             assert "damaged" in said and f"copy of {backup} " in said, said
             assert not [p for p in node.raft_dir.iterdir() if p.is_dir()], "a damaged copy was left"
-
-
-CASES = {f.__name__: f for f in (opens_whole, format_3_comes_with_level_3, format_4_comes_with_level_4,
-                                 format_5_comes_with_level_5, losses_are_noticed, a_cut_log_elects_no_shorter_one,
-                                 record_2_comes_with_level_5, an_interrupted_migration_is_repeated,
-                                 what_is_too_new_stays_untouched, backups_are_restored)}
-
-if __name__ == "__main__":
-    sys.exit(support.run_cases(CASES, sys.argv))

@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Opens what each release has stored at feature level 6, which only shadow mode uses: stored_shadow.py BIN_DIR
+"""Opens what each release has stored at feature level 6, which only shadow mode uses.
 
 stored/COMMIT-on.tar.xz has the storage of three members after a hand-back, and stored/COMMIT-off.tar.xz after a further
 takeover. `run --record` makes the missing files.
@@ -9,13 +8,14 @@ import fcntl
 import importlib
 import json
 import sys
-import tempfile
 
 import stored
-from releases import HERE, RELEASES, ROOT, cl, support, use
+from releases import HERE, RELEASES, ROOT, cl, use
 
 sys.path.insert(0, str(ROOT / "tests/scenarios"))
 scene, shadow = map(importlib.import_module, ("scene", "shadow"))
+
+pytestmark = stored.pytestmark
 
 SWITCHES = {"on": ["take-over", "hand-back"], "off": ["take-over", "hand-back", "take-over"]}
 
@@ -35,26 +35,26 @@ def knowledge(node):
 
 
 @contextlib.contextmanager
-def shadowing(bin_dir, programs, ports=()):
+def shadowing(clusters, programs, ports=()):
     """Yields a trial beside the stand-in for Go, in which each conductor runs its entry of `programs`."""
-    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory:
-        s = scene.Scene(bin_dir, "upgrade", directory, payload_bytes=300, flags=stored.SNAPSHOTS, **shadow.UNMANAGED)
-        for node, own in zip(s.c.nodes, programs):
-            use(node, own)
-        for node, port in zip(s.c.nodes, ports):
-            node.consensus_port = port
-        with s.c, shadow.shadowing(s) as trial:
-            yield trial
-            s.finish()
+    s = scene.Scene(clusters.bin_dir, "upgrade", clusters.directory(), payload_bytes=300, flags=stored.SNAPSHOTS,
+                    **shadow.UNMANAGED)
+    for node, own in zip(s.c.nodes, programs):
+        use(node, own)
+    for node, port in zip(s.c.nodes, ports):
+        node.consensus_port = port
+    with clusters.managing(s.c), shadow.shadowing(s) as trial:
+        yield trial
+        s.finish()
 
 
-def record(release, old_bin, bin_dir):
+def record(release, old_bin, clusters):
     for mode, switches in SWITCHES.items():
         if archive_of(release, mode).exists():
             continue
         with open(stored.PORTS_LOCK, "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            with shadowing(bin_dir, [old_bin] * 3, stored.PORTS) as trial:
+            with shadowing(clusters, [old_bin] * 3, stored.PORTS) as trial:
                 record_switches(trial, switches, archive_of(release, mode))
 
 
@@ -74,9 +74,9 @@ def record_switches(trial, switches, archive):
     stored.pack(archive, c.dir, ["told.json", *(f"{n.name}/raft" for n in c.nodes)])
 
 
-def opens_whole(bin_dir):
+def test_opens_whole(clusters):
     for release, mode in ((release, mode) for release in RELEASES if release.level >= 6 for mode in SWITCHES):
-        with stored.cluster(bin_dir) as c:
+        with stored.cluster(clusters) as c:
             stored.unpack(archive_of(release, mode), c.dir)
             told, voters = json.loads((c.dir / "told.json").read_text()), c.nodes[:3]
             assert told["mode"] == mode and [stored.format_of(n) for n in voters] == [6] * 3
@@ -84,7 +84,3 @@ def opens_whole(bin_dir):
             for node in voters:
                 cl.wait_for(lambda n=node: knowledge(n) == told, 20, f"{release.name}: {node.name} to know {told}")
                 assert "log tail is lost" not in node.log_text()
-
-
-if __name__ == "__main__":
-    sys.exit(support.run_cases({"opens_whole": opens_whole}, sys.argv))

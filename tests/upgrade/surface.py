@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Checks that all that a release has offered is still there: surface.py BIN_DIR
+"""Checks that all that a release has offered is still there.
 
 surface.txt lists flags, commands, methods, JSON fields, routes, metrics and alerts, one fact on each line. It may
 only grow: `run --record` adds to it. A fact that had to go stays as "withdrawn FACT # why", and is a step in
@@ -8,13 +7,13 @@ docs/upgrading.md.
 import contextlib
 import http.client
 import json
-import os
-import pathlib
 import re
-import sys
-import tempfile
 
-from releases import HERE, ROOT, cl, run, support, use, wait_ready
+import pytest
+
+from releases import HERE, ROOT, cl, run, use, wait_ready
+
+pytestmark = pytest.mark.sanitizers
 
 LIST = HERE / "surface.txt"
 # These facts do not depend on what happens in a run, so a new one must be recorded at once.
@@ -139,12 +138,11 @@ def start(node, extra=(), **options):
                       f"--metrics.port={node.metrics_port}", *extra], **options)
 
 
-def observe(tree, bin_dir, sim_bin, wanted=frozenset()):
+def observe(tree, bin_dir, clusters, wanted=frozenset()):
     """All facts of these programs. Asks again while wanted ones are missing: a field may be null for a moment."""
     facts = declared(tree, bin_dir)
     has_relay = "flag --websocket.server-addr optional" in facts
-    with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory, \
-            cl.Cluster(directory, bin_dir=sim_bin, block_time_ms=500, payload_bytes=2000, flashblocks=has_relay) as c:
+    with clusters.unstarted(block_time_ms=500, payload_bytes=2000, flashblocks=has_relay) as c:
         for node, port in zip(c.nodes, cl.free_ports(3)):
             node.metrics_port = port
             use(node, bin_dir)
@@ -168,7 +166,6 @@ def observe(tree, bin_dir, sim_bin, wanted=frozenset()):
         if node.running():
             facts |= {f"value {value}" for value in LARGE_VALUES}
         c.stop()
-        support.check_logs(c)
     return facts
 
 
@@ -192,19 +189,12 @@ def ever_recorded():
     return set(re.findall(r"^\+(?!\+\+|withdrawn )(.+)", history, re.M))
 
 
-def main():
-    os.environ.setdefault("ASAN_OPTIONS", "exitcode=99:detect_leaks=1")
-    bin_dir = pathlib.Path(sys.argv[1])
+def test_surface(clusters):
     wanted, withdrawn = read_list()
-    facts = observe(ROOT, bin_dir, bin_dir, wanted)
+    facts = observe(ROOT, clusters.bin_dir, clusters, wanted)
     errors = [f"gone: {fact}" for fact in sorted(wanted - facts)]
     errors += (f"taken out of {LIST.name}: {fact}" for fact in sorted(ever_recorded() - wanted - withdrawn))
     errors += (f"new, so run tests/upgrade/run --record: {fact}" for fact in sorted(facts - wanted - withdrawn)
                if fact.startswith(DECLARED))
     assert wanted, f"{LIST} is empty"
-    print("\n".join(errors) if errors else f"all {len(wanted)} facts hold")
-    return 1 if errors else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert not errors, "\n".join(errors)

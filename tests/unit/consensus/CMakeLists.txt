@@ -53,7 +53,7 @@ oc_add_unit_test(peers_frame SOURCES peers/frame_test.c peers/frame_examples.c L
 set(PEER_RIG peers/peer_rig.c tls/make_certificate.c)
 oc_add_unit_test(peers_peers SOURCES peers/peers_test.c ${PEER_RIG} LIBS oc_consensus_peers)
 add_test(NAME unit.peers_peers_with_tls COMMAND peers_peers)
-set_tests_properties(unit.peers_peers_with_tls PROPERTIES TIMEOUT 180 LABELS no_cluster COST 10 ENVIRONMENT PEERS_TLS=1)
+set_tests_properties(unit.peers_peers_with_tls PROPERTIES TIMEOUT 180 COST 10 ENVIRONMENT PEERS_TLS=1)
 oc_add_unit_test(peers_retained_frames SOURCES peers/retained_frames_test.c peers/frame_examples.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(peers_call_frames SOURCES peers/call_frames_test.c peers/frame_examples.c ${PEER_RIG} LIBS oc_consensus_peers)
 oc_add_unit_test(consensus_calls SOURCES calls/calls_test.c LIBS oc_consensus_peers)
@@ -70,7 +70,7 @@ foreach(name cluster faults head membership newer_version foreign_cluster retent
   oc_add_unit_test(worker_${name} SOURCES worker/${name}_test.c worker/three_voters.c worker/cluster.c
                    worker/cluster_block.c ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c LIBS oc_consensus_peers TIMEOUT 300)
   add_dependencies(worker_${name} op-conductor-consensus)
-  set_tests_properties(unit.worker_${name} PROPERTIES LABELS "" PROCESSORS 2 COST 20) # these are cluster tests
+  set_tests_properties(unit.worker_${name} PROPERTIES LABELS cluster COST 20)
 endforeach()
 set_tests_properties(unit.worker_faults PROPERTIES COST 40)
 set_tests_properties(unit.peers_peers unit.peers_tls PROPERTIES COST 10)

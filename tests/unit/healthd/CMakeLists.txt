@@ -9,7 +9,7 @@ if(TARGET oc_healthd)
     target_link_options(health_${name} PRIVATE -Wl,--wrap=rpc_start,--wrap=rpc_cancel)
   endforeach()
   add_test(NAME unit.health_l1_budget_sim COMMAND health_l1_budget --campaign) # It simulates 18 days.
-  set_tests_properties(unit.health_l1_budget_sim PROPERTIES TIMEOUT 900 COST 15 LABELS check)
+  set_tests_properties(unit.health_l1_budget_sim PROPERTIES TIMEOUT 900 COST 15 LABELS simulators)
   add_dependencies(simulators health_l1_budget)
   oc_add_unit_test(health_empty_blocks_watch SOURCES empty_blocks_watch_test.c LIBS oc_healthd)
   target_link_options(health_empty_blocks_watch PRIVATE -Wl,--wrap=rpc_start)

@@ -6,6 +6,8 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 from blocks import journal, replaced, resets_asked, wait_acknowledged
 from scene import OutsideNode, cl, scenario, variants, wall_ms
 
@@ -81,6 +83,7 @@ def new_chain(s):
     assert_one_history(s)
 
 
+@pytest.mark.production_timing
 @scenario(like="elsync", **OUTSIDE)
 def new_chain_elsync_outside(s):
     """Only another sync mode lets op-node begin a chain, and the conductor cannot restart it. `doctor` says so."""
@@ -149,6 +152,7 @@ def head_that_the_client_lacks(s):
 
 # ---- kona-node ----
 
+@pytest.mark.production_timing
 @variants(managed={"like": "kona"}, outside={"like": "kona", **OUTSIDE})
 def kona_goes_on_after_a_failed_commit(s):
     """One commit is lost. kona-node gossips that block and commits the next. The cluster takes both."""
@@ -164,6 +168,7 @@ def kona_goes_on_after_a_failed_commit(s):
     assert_one_history(s)
 
 
+@pytest.mark.production_timing
 @scenario(like="kona", sim=["--l1-block-time-ms=1000", "--sequencer.l1-confs=4", "--sim=safe_after_blocks=100000"])
 def kona_goes_back_to_a_posted_block(s):
     """L1 replaces its newest block, on which nothing builds. kona-node would make an old block its head, so it gets
@@ -178,6 +183,7 @@ def kona_goes_back_to_a_posted_block(s):
     assert_one_history(s)
 
 
+@pytest.mark.production_timing
 @scenario(like="kona")
 def kona_beside_a_conductor_that_hangs(s):
     """The leader's conductor hangs for 4 s. Its kona-node waits with a block, and would gossip it after the refusal.
@@ -195,6 +201,7 @@ def kona_beside_a_conductor_that_hangs(s):
     assert_one_history(s)
 
 
+@pytest.mark.production_timing
 @variants(kona={"like": "kona", "block_time_ms": 1000}, base={"like": "base", "block_time_ms": 1000})
 def status_waits_for_l1(s):
     """L1 takes 250 ms for a request, and the client asks it for each status. The leader stays."""
@@ -206,6 +213,7 @@ def status_waits_for_l1(s):
 
 # ---- base-consensus ----
 
+@pytest.mark.production_timing
 @variants(managed={"like": "base"}, outside={"like": "base", **OUTSIDE})
 def base_leads_again(s):
     """base-consensus loses leadership during a commit, and repeats that until it is restarted. Until then its node is

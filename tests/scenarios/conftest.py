@@ -1,0 +1,35 @@
+"""Makes a pytest test of each scenario that a file in this folder registers with `@scenario` or `@variants`."""
+import dataclasses
+import functools
+import inspect
+
+import pytest
+
+import scene
+
+
+def pytest_pycollect_makeitem(collector, obj):
+    if not inspect.isfunction(obj) or obj.__module__ != collector.module.__name__:
+        return None
+    items = []
+    for entry in (entry for entry in scene.SCENARIOS.values() if entry.play is obj):
+        item = make_item(collector, entry)
+        marker = item.get_closest_marker("other_clients")
+        items += [item, *(copy_for_client(collector, entry, like) for like in (marker.args if marker else ()))]
+    return items or None
+
+
+def make_item(collector, entry, suffix=""):
+    def test(clusters, pytestconfig):
+        __tracebackhide__ = True
+        scene.play(entry, clusters, pytestconfig.getoption("like"))
+
+    functools.update_wrapper(test, entry.play)  # This copies the markers and the docstring.
+    del test.__wrapped__  # Otherwise pytest would look for a fixture that is named like the scenario's parameter.
+    return pytest.Function.from_parent(collector, name=entry.name + suffix, callobj=test)
+
+
+def copy_for_client(collector, entry, like):
+    item = make_item(collector, dataclasses.replace(entry, options={**entry.options, "like": like}), f"[{like}]")
+    item.add_marker("nightly")
+    return item
