@@ -1,4 +1,4 @@
-# Runs the tests and the checks for each push to main and each pull request.
+# Runs what .ci/run does, for each push to main and each pull request. Each stage of tests/check is a job of its own.
 name: CI
 
 on:
@@ -14,29 +14,59 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  ci:
+  test:
+    name: ${{ matrix.command }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     container:
       image: debian:12
       # The tests create network and mount namespaces, and CI fails if they are skipped.
       options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        # tests/runner/runner_test.py checks that no stage is missing here.
+        command:
+          - tests/run
+          - tests/check --stage linters
+          - tests/check --stage simulators
+          - tests/check --stage relaxed
+          - tests/check --stage production
+          - tests/check --stage alone
     steps:
       - name: Install what the checkout and micromamba need
         run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The test of the public identifiers reads the history.
       - name: Let git read a checkout that another user owns
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      # tests/check installs helm and actionlint with micromamba.
-      - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
-      - name: Keep the logs of failed scenarios
-        if: failure()
-        uses: actions/upload-artifact@v4
+
+      - name: Install micromamba, which provides helm and actionlint
+        if: endsWith(matrix.command, 'linters')
+        uses: mamba-org/setup-micromamba@v3
+      - name: Restore the record of the files that have passed clang-tidy
+        if: endsWith(matrix.command, 'linters')
+        uses: actions/cache@v6
         with:
-          name: logs
+          path: build/asan/clang-tidy
+          key: clang-tidy-${{ github.run_id }}
+          restore-keys: clang-tidy-
+      - name: Restore the corpus of the nightly fuzzing
+        if: endsWith(matrix.command, 'simulators')
+        uses: actions/cache/restore@v6
+        with:
+          path: build/fuzz/corpus
+          key: fuzz-corpus-${{ github.run_id }}
+          restore-keys: fuzz-corpus-
+
+      - run: ${{ matrix.command }}
+      - name: Keep the results, and the logs of failed tests
+        if: failure()
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs-${{ strategy.job-index }}
           path: |
-            build/asan/Testing/Temporary/LastTest.log
-            /tmp/op-conductor-*/**/*.log
+            build/test-results
+            /tmp/op-conductor-test-*/*/op-*.log
+            /tmp/op-conductor-test-*/*/journal.jsonl

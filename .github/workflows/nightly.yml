@@ -21,11 +21,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        campaign: [seeds, mutations, fuzzing, commands]
+        campaign: [seeds, mutations, fuzzing, tests]
     steps:
       - name: Install what the checkout needs
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The test of the public identifiers reads the history.
       - name: Let git read a checkout that another user owns
@@ -48,15 +48,22 @@ jobs:
         if: matrix.campaign == 'mutations'
         run: tests/mutants/run
 
-      - name: Run each command in each degraded state
-        if: matrix.campaign == 'commands'
-        run: |
-          cmake --preset release && cmake --build --preset release
-          tests/scenarios/run --degraded --jobs 8
+      - name: Run the tests with the marker nightly
+        if: matrix.campaign == 'tests'
+        run: tests/check --nightly
+      - name: Keep the results, and the logs of failed tests
+        if: failure() && matrix.campaign == 'tests'
+        uses: actions/upload-artifact@v7
+        with:
+          name: logs
+          path: |
+            build/test-results
+            /tmp/op-conductor-test-*/*/op-*.log
+            /tmp/op-conductor-test-*/*/journal.jsonl
 
       - name: Restore the corpus of earlier nights
         if: matrix.campaign == 'fuzzing'
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: build/fuzz/corpus
           key: fuzz-corpus-${{ github.run_id }}
@@ -66,7 +73,7 @@ jobs:
         run: tests/fuzz/run 10
       - name: Keep the inputs that failed
         if: failure() && matrix.campaign == 'fuzzing'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: fuzz-findings
           path: build/fuzz/found
