@@ -118,7 +118,8 @@ def describe(c):
     """Reads only the logs, because the nodes may have ended. The winner of an election logs its cause."""
     logs = {n: n.log_text().splitlines() for n in c.nodes}
     elections = sorted((term_of(line), n.name, line) for n in c.nodes for line in logs[n] if "Elected as lead" in line)
-    yield f"Elections in {c.dir}, with {' '.join(c.timing) or 'production timing'}:"
+    relaxed = f"relaxed timing ({' '.join(c.timing)}), because the test lacks the marker production_timing"
+    yield f"Elections in {c.dir}, with {relaxed if c.timing else 'production timing'}:"
     yield from [f"  {name}: {line}" for _, name, line in elections] or ["  No election was logged."]
     for n in c.nodes:
         # Every node warns about its test settings while it starts.

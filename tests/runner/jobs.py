@@ -146,6 +146,8 @@ class Pytest(Tests):
     is_reporting = False  # Whether the last test has ended, so that all further lines are part of the report.
 
     def handle(self, line):
+        if "generated xml file" in line:  # That file is temporary.
+            return
         self.is_reporting = self.is_reporting or re.match(r"=+ (?!test session starts)", line) is not None
         if self.is_reporting:
             write(line)
