@@ -15,6 +15,9 @@ pytestmark = pytest.mark.production_timing
 
 # The simulator counts slow_commit_ms against this timeout.
 SLOW_BUILDS = ["--conductor.rpc-timeout-ms=10000"]
+# The progress deadline includes the election timeout. The scenarios with this flag have durations that are chosen to be
+# clearly above or below the resulting deadline.
+LONGER_DEADLINE = ["--raft.heartbeat-timeout=1s"]
 
 
 @scenario(block_time_ms=1000, sim=SLOW_BUILDS)
@@ -43,7 +46,7 @@ def repeated_heavy_blocks(s):
     assert all(n.status()["progress_deadline_ms"] > 4000 for n in s.c.nodes)
 
 
-@scenario(block_time_ms=200)
+@scenario(block_time_ms=200, flags=LONGER_DEADLINE)
 def repaired_voter_after_a_vain_repair(s):
     """No op-node builds, and the deadline has doubled. One follower is resumed in vain, and then the other's op-node is
     restarted, which repairs it. Blocks follow within 15 s."""
@@ -60,7 +63,7 @@ def repaired_voter_after_a_vain_repair(s):
     s.switch_all(freeze_head=0)
 
 
-@scenario(block_time_ms=1000, flags=["--healthcheck.unsafe-interval=3"], sim=SLOW_BUILDS,
+@scenario(block_time_ms=1000, flags=[*LONGER_DEADLINE, "--healthcheck.unsafe-interval=3"], sim=SLOW_BUILDS,
           node_flags={1: ["--raft.priority=10"]})
 def slow_successor_after_a_hang(s):
     """The leader's op-node hangs, and its successor is slow. The third voter takes over."""
