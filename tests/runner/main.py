@@ -99,8 +99,10 @@ def main(command, *arguments):
         failed, problems = stages.run(tests, options, pathlib.Path(scratch))
     for problem in problems:
         write(f"FAILED: {problem}")
-    for name in failed:
+    for name, cause in failed.items():
         write(f"FAILED: tests/run {shlex.quote(name)}")
+        if cause:  # The full report can be many minutes earlier in the output.
+            write(f"        {cause[:200]}")
     report(f"tests/{command} {'FAILED' if failed or problems else 'passed'} ({len(tests)} selected)")
     return 1 if failed or problems else 0
 

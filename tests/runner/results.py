@@ -21,6 +21,7 @@ class Skip(typing.NamedTuple):
 class Result(typing.NamedTuple):
     test: str
     has_failed: bool
+    cause: str  # The first line of a Python test's exception.
     skip_reason: str | None
     output: str
 
@@ -32,8 +33,9 @@ def read(junit_path, tool):
             name = f"{case.attrib['classname'].replace('.', '/')}.py::{without_group(name)}"
         if (skipped := case.find("skipped")) is not None:
             reason = (tool == "pytest" and skipped.get("message")) or "the test gave no reason"
-        yield Result(name, case.find("failure") is not None or case.find("error") is not None, reason,
-                     case.findtext("system-out", ""))
+        failures = [*case.iter("failure"), *case.iter("error")]
+        message = failures[0].get("message", "") if failures and tool == "pytest" else ""
+        yield Result(name, bool(failures), message.partition("\n")[0], reason, case.findtext("system-out", ""))
 
 
 def find_skips(result):

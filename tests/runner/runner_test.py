@@ -133,6 +133,11 @@ class RunnerTest(unittest.TestCase):
         output = self.expect(1, RUN + CHECK, ".ci/run")
         self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_ends_its_worker"])
 
+    def test_the_summary_repeats_the_cause(self):
+        self.write("tests/new_suite/more.py", "def test_sum(): assert 1 + 1 == 3\n")
+        output = self.expect(1, [], "tests/run", "test_sum")
+        self.assertRegex(output, r"FAILED: tests/run \S+\n +assert \(1 \+ 1\) == 3")
+
     def test_a_skip_fails_only_in_ci(self):
         scripts = {"plain": ("echo skipped: no browser; exit 77", "no browser"),
                    "cluster": ("exit 77", "the test gave no reason"),

@@ -58,14 +58,14 @@ class Batch:
         return Pytest(self.title, len(self.tests), self.scratch, *command, *options.for_pytest, OC_OWN_SESSION="1")
 
     def wait(self):
-        """Returns the names of the failed tests, and the problems that are no test's failure."""
+        """Returns the cause of each failed test by its name, and the problems that are no test's failure."""
         has_passed = self.job.wait()
         if not self.junit_path.exists():
-            return [], [f"The {self.title} wrote no results."]
+            return {}, [f"The {self.title} wrote no results."]
         found = list(results.read(self.junit_path, self.tool))
         RESULTS_DIR.mkdir(exist_ok=True)
         (RESULTS_DIR / f"{self.stage}-{self.tool}.xml").write_bytes(self.junit_path.read_bytes())
-        failed = [name for result in found if result.has_failed for name in results.name_failures(result)]
+        failed = {name: result.cause for result in found if result.has_failed for name in results.name_failures(result)}
         problems = [problem for result in found for problem in check_skips(result)]
         if not has_passed and not failed:
             problems.append(f"The {self.title} ended with exit code {self.job.process.returncode}.")
@@ -92,7 +92,7 @@ def run(tests, options, scratch):
     groups = collections.defaultdict(list)
     for test in tests:
         groups[test.stage, test.tool, test.case].append(test)
-    failed, problems = [], []
+    failed, problems = {}, []
     for phase in PHASES:
         batches = []
         for number, ((stage, tool, _), group) in enumerate(groups.items()):
@@ -100,6 +100,6 @@ def run(tests, options, scratch):
                 (directory := scratch / str(number)).mkdir()
                 batches.append(Batch(group, phase[stage][tool], options, directory))
         for its_failed, its_problems in [batch.wait() for batch in batches]:
-            failed += its_failed
+            failed |= its_failed
             problems += its_problems
-    return list(dict.fromkeys(failed)), problems
+    return failed, problems
