@@ -72,13 +72,21 @@ def reorg_with_slow_resets(s):
     reorg(s, 3, within_s=25)
 
 
-@pytest.mark.other_clients("follow", "elsync", "kona")  # base-consensus needs an operator after an L1 reorg.
-@with_and_without_l1(sim=UNBATCHED)
+@pytest.mark.other_clients("follow", "elsync")
+@scenario(sim=UNBATCHED)
 def reorg_during_a_transfer(s):
     """An operator moves leadership at the moment of a reorg."""
     s.wait_moving(30)
     lead = s.c.wait_sequencer()
     reorg(s, 3, lambda: s.transfer(lead, s.others(lead)[0]))
+
+
+# kona-node does not leave orphaned blocks by itself, so it needs --l1.rpc. base-consensus needs an operator even then.
+@pytest.mark.other_clients("follow", "elsync", "kona")
+@scenario(sim=UNBATCHED, l1_rpc=True)
+def reorg_during_a_transfer_with_l1(s):
+    """The same, but the conductors read L1 themselves."""
+    reorg_during_a_transfer(s)
 
 
 @with_and_without_l1(sim=UNBATCHED)
