@@ -62,6 +62,12 @@ def print_pytest_items():
     found = []
 
     class Plugin:
+        @pytest.hookimpl(hookwrapper=True)
+        def pytest_make_collect_report(self):
+            if (report := (yield).get_result()).skipped:
+                report.outcome = "failed"
+                report.longrepr = "A skip at import would hide the file's tests. Skip in each test or in a fixture."
+
         @pytest.hookimpl(tryfirst=True)
         def pytest_collection_finish(self, session):
             found.extend((item.nodeid, [marker.name for marker in item.iter_markers()]) for item in session.items)
@@ -80,14 +86,29 @@ def without_group(name):
 
 def names_of(test):
     """For tests/a/b.py::test_c[d], these are that name, its folders, its file, test_c[d], test_c, d, and the same
-    without the prefix test_ or the parameter."""
+    without the prefix test_ or the parameter. ctest's test a.b also has the name of its folder, tests/a."""
     path, _, function = test.name.partition("::")
     if not function:
-        return {test.name}
+        return {test.name, f"tests/{test.name.partition('.')[0]}"}
     plain, _, parameter = function.removesuffix("]").partition("[")
     functions = {function, plain, function.removeprefix("test_"), plain.removeprefix("test_")}
     folders = {str(folder) for folder in pathlib.PurePath(path).parents}
     return {path, *folders, parameter, *functions, *(f"{path}::{name}" for name in functions)} - {""}
+
+
+def list_unit_sources(build_dir):
+    """Maps the source file of each C unit test, relative to the root, to the test's name."""
+    units = json.loads((build_dir / "compile_commands.json").read_text(encoding="utf-8"))
+    return {pathlib.Path(unit["file"]).resolve().relative_to(ROOT):
+            "unit." + re.search(r"CMakeFiles/([^/]+)\.dir/", unit["command"])[1]
+            for unit in units if unit["file"].endswith("_test.c")}
+
+
+def find_by_source(tests, name, build_dir):
+    """Finds the C unit tests in a file or a folder."""
+    programs = {program for path, program in list_unit_sources(build_dir).items()
+                if name in (str(path), path.name, path.stem, *map(str, path.parents))}
+    return [test for test in tests if test.name in programs]
 
 
 def find_cases(tests, name, build_dir):
@@ -95,10 +116,9 @@ def find_cases(tests, name, build_dir):
     program, _, case = name.rpartition("::")
     programs = {program}
     if not program and name.isidentifier():
-        units = json.loads((build_dir / "compile_commands.json").read_text(encoding="utf-8"))
         registration = re.compile(rf"cmocka_unit_test\w*\(\s*{name}\b")
-        programs = {"unit." + re.search(r"CMakeFiles/([^/]+)\.dir/", unit["command"])[1] for unit in units
-                    if unit["file"].endswith("_test.c") and registration.search(pathlib.Path(unit["file"]).read_text())}
+        programs = {program for path, program in list_unit_sources(build_dir).items()
+                    if registration.search((ROOT / path).read_text(encoding="utf-8"))}
     return [dataclasses.replace(test, case=case) for test in tests if test.tool == "ctest" and test.name in programs]
 
 
@@ -112,9 +132,11 @@ def find_by_pattern(tests, pattern):
 def find(tests, name, build_dir):
     """Returns the tests with that name, or else those that match it as a regular expression. A nightly test is left
     out if the name also means others, so that the name of a file does not start hours of tests."""
-    name = without_group(name).removeprefix("./").removesuffix("/")
-    found = ([test for test in tests if name in names_of(test)] or find_cases(tests, name, build_dir)
-             or find_by_pattern(tests, name))
+    name = without_group(name).removeprefix(f"{ROOT}/").removeprefix("./").removesuffix("/")
+    if not name:  # As a regular expression, it would match every test.
+        return []
+    found = ([test for test in tests if name in names_of(test)] or find_by_source(tests, name, build_dir)
+             or find_cases(tests, name, build_dir) or find_by_pattern(tests, name))
     return [test for test in found if test.command != "nightly"] or found
 
 

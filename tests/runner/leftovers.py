@@ -43,7 +43,7 @@ def fail_on_leftovers():
         cl.wait_for(lambda: not reap(), EXIT_GRACE_S, "the processes to exit")
     if left := [describe(pid) for pid in sorted(reap())]:
         cl.wait_for(lambda: not kill(), EXIT_GRACE_S, f"these processes to die: {left}")
-        pytest.fail("\n".join(["These processes were left behind:", *left]), pytrace=False)
+        pytest.fail(f"These processes were left behind: {'; '.join(left)}", pytrace=False)
 
 
 @pytest.fixture(autouse=True)

@@ -19,7 +19,8 @@ COMPILER_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"
 
 
 def parse_arguments(command, arguments):
-    parser = argparse.ArgumentParser(prog=f"tests/{command}", add_help=False)
+    usage = "%(prog)s [--list] [--nightly] [--stage STAGE] [NAME...] [-- PYTEST_OPTION...]"
+    parser = argparse.ArgumentParser(prog=f"tests/{command}", usage=usage, add_help=False)
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--list", action="store_true")
     parser.add_argument("--nightly", action="store_true")

@@ -26,11 +26,18 @@ class Result(typing.NamedTuple):
     output: str
 
 
-def read(junit_path, tool):
+def dotted(name):
+    """pytest's report joins the folders, the file and the class of a test with dots, which cannot be reversed."""
+    return re.sub(r"\.py::|::|/", ".", name)
+
+
+def read(junit_path, tool, expected_names):
+    by_dotted = {dotted(name): name for name in expected_names}
     for case in xml.etree.ElementTree.parse(junit_path).iter("testcase"):
         name, reason = case.attrib["name"], None
         if tool == "pytest":
-            name = f"{case.attrib['classname'].replace('.', '/')}.py::{without_group(name)}"
+            name = dotted(f"{case.attrib['classname']}.{without_group(name)}")
+            name = by_dotted.get(name, name)
         if (skipped := case.find("skipped")) is not None:
             reason = (tool == "pytest" and skipped.get("message")) or "the test gave no reason"
         failures = [*case.iter("failure"), *case.iter("error")]

@@ -22,6 +22,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 enable_testing()
 add_custom_target(program ALL test ! -e ${CMAKE_BINARY_DIR}/broken)
 add_custom_target(simulators)
+add_library(unbuilt OBJECT EXCLUDE_FROM_ALL tests/unit/select_case.c)  # CMake then writes compile_commands.json.
 foreach(name plain cluster live linters simulators)
   add_test(NAME ctest.${name} COMMAND sh -c "echo ${name} >> ran && test ! -e ${name}.sh || sh ${name}.sh"
            WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
@@ -113,6 +114,7 @@ class RunnerTest(unittest.TestCase):
         listed = self.expect(0, [], "tests/run", "--list", "tests/new_suite/").split()
         self.assertEqual(len(listed), 5, "a folder means all its tests but the nightly ones")
         self.assertIn("no test is named 'typo['", self.expect(1, [], "tests/run", "smoke", "typo["))
+        self.assertIn("no test is named ''", self.expect(1, [], "tests/run", ""))
 
     def test_one_case_of_a_unit_test(self):
         self.write("sample_test.c", UNIT_TEST)
@@ -120,6 +122,7 @@ class RunnerTest(unittest.TestCase):
                    "target_link_libraries(sample cmocka)\nadd_test(NAME unit.sample COMMAND sample)\n")
         failed = self.named_failures(self.expect(1, ["is_right", "is_wrong"], "tests/run", "unit.sample"))
         self.assertEqual(failed, ["unit.sample::is_wrong", "unit.sample::crashes"])
+        self.assertEqual(self.expect(0, [], "tests/run", "--list", "sample_test.c").split(), ["unit.sample"])
         self.expect(1, ["is_wrong"], "tests/run", failed[0])
         self.expect(0, ["is_right"], "tests/run", "is_right")
         self.assertIn("unit.sample has no case typo", self.expect(1, [], "tests/run", "unit.sample::typo"))
@@ -128,10 +131,18 @@ class RunnerTest(unittest.TestCase):
         self.write("plain.sh", "echo the reason; exit 1")
         output = self.expect(1, RUN + CHECK, ".ci/run")
         self.assertEqual((self.named_failures(output), "the reason" in output), (["ctest.plain"], True))
-        self.write("plain.sh", "")
-        self.write("tests/new_suite/more.py", "import os\ndef test_ends_its_worker(): os._exit(0)\n")
-        output = self.expect(1, RUN + CHECK, ".ci/run")
-        self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_ends_its_worker"])
+
+    def test_a_crashed_worker_ends_its_stage(self):
+        others = "".join(f"def test_{number}(): pass\n" for number in range(14))
+        self.write("tests/new_suite/more.py", f"import os\ndef test_crashes(): os._exit(0)\n{others}")
+        output = self.expect(1, ["failover"], "tests/run", "tests/new_suite/more.py", "failover")
+        self.assertEqual(self.named_failures(output), ["tests/new_suite/more.py::test_crashes"])
+
+    def test_classes_and_odd_folders(self):
+        self.write("tests/v1.2/vm/more.py", "class TestSum:\n    def test_a(self): pass\n    def test_b(self): 1 / 0\n")
+        output = self.expect(1, [], "tests/run", str(self.root / "tests/v1.2"))
+        self.assertEqual(self.named_failures(output), ["tests/v1.2/vm/more.py::TestSum::test_b"])
+        self.assertNotIn("did not run", output)
 
     def test_the_summary_repeats_the_cause(self):
         self.write("tests/new_suite/more.py", "def test_sum(): assert 1 + 1 == 3\n")
@@ -205,6 +216,8 @@ def test_skips(): pytest.skip("no tool")
     def test_a_file_that_cannot_be_imported(self):
         self.write("tests/new_suite/more.py", "import no_such_module")
         self.assertIn("No module named 'no_such_module'", self.expect(1, [], "tests/run"))
+        self.write("tests/new_suite/more.py", "import pytest\npytest.importorskip('no_such_module')")
+        self.assertIn("would hide the file's tests", self.expect(1, [], "tests/run"))
 
     def test_failed_build(self):
         self.write("build/asan/broken", "")

@@ -54,7 +54,9 @@ class Batch:
         if options.is_single:  # Without xdist, the test's output shows as it comes.
             command += ["-q", "--capture=tee-sys"]
         else:
-            command += ["-v", "--dist=loadgroup", f"--numprocesses={min(slots, len(self.tests))}"]
+            # xdist 3.1 gives the replacement of a crashed worker a single test, which then waits forever for a second.
+            command += ["-v", "--dist=loadgroup", f"--numprocesses={min(slots, len(self.tests))}",
+                        "--max-worker-restart=0"]
         return Pytest(self.title, len(self.tests), self.scratch, *command, *options.for_pytest, OC_OWN_SESSION="1")
 
     def wait(self):
@@ -62,7 +64,7 @@ class Batch:
         has_passed = self.job.wait()
         if not self.junit_path.exists():
             return {}, [f"The {self.title} wrote no results."]
-        found = list(results.read(self.junit_path, self.tool))
+        found = list(results.read(self.junit_path, self.tool, [test.name for test in self.tests]))
         RESULTS_DIR.mkdir(exist_ok=True)
         (RESULTS_DIR / f"{self.stage}-{self.tool}.xml").write_bytes(self.junit_path.read_bytes())
         failed = {name: result.cause for result in found if result.has_failed for name in results.name_failures(result)}
