@@ -1,4 +1,5 @@
 """What public set-up scripts do. They make each call once, and do not wait for the cluster."""
+import contextlib
 import time
 
 import pytest
@@ -47,8 +48,8 @@ def resume_after_taking_over(s):
 @scenario(form=False, block_time_ms=1000, flags=["--healthcheck.unsafe-interval=3"],
           kinds=dict.fromkeys(range(3), OutsideNode))
 def set_up_script_adds_two_voters(s):
-    """A script resumes the first conductor, tries to start its sequencer, and adds two voters there. The head is
-    still old, as in every new chain. The first node keeps leading, so both calls succeed."""
+    """A script resumes the first conductor, starts its sequencer by hand, and adds two voters there. The head is still
+    old, as in every new chain. The first node keeps leading, so both calls succeed."""
     first, *others = s.c.nodes
     for n in others:
         n.start_op_node("--sequencer.stopped")
@@ -60,10 +61,12 @@ def set_up_script_adds_two_voters(s):
     start_conductors(s, s.c.nodes)
     time.sleep(10)
     first.call("conductor_resume")
-    # Started by hand, op-node would idle for two block times, and its slow first commit would then be overdue.
-    cl.wait_for(first.sequencing, 5, "the conductor to be faster than the script")
-    with pytest.raises(cl.RpcError, match="already running"):
+    with contextlib.suppress(cl.RpcError):  # the conductor may have been faster
         first.node_call("admin_startSequencer", s.sim(first)["head_hash"])
+    # After a start by hand, op-node idles for two block times. Its slow first block is therefore overdue, and a voter
+    # that had been added by then would rightly take over.
+    wait_acknowledged(s, 1)
+    assert time.time() - first.node_call("optimism_syncStatus")["unsafe_l2"]["timestamp"] > 6, "the head is not old"
     with s.no_handover():
         for n in others:
             time.sleep(1)
