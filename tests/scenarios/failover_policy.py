@@ -31,6 +31,7 @@ def one_heavy_block(s):
     assert len(s.starts(since_ms)) <= 1, f"these were started: {s.starts(since_ms)}"
 
 
+@pytest.mark.nightly
 @scenario(block_time_ms=1000, sim=SLOW_BUILDS)
 def repeated_heavy_blocks(s):
     """Every tenth block takes 3 s longer on any node. Only the first may cost a transfer, because all members then
@@ -143,6 +144,7 @@ def leader_clock_jumps_ahead(s):
     s.leads_for(successor, 3)
 
 
+@pytest.mark.nightly
 @scenario(block_time_ms=1000, flags=BOOST)
 def builders_fail_only_while_leading(s):
     """Each builder fails only while its node leads, so the followers always look healthier. After one round, a leader

@@ -149,6 +149,7 @@ def leader_that_falls_behind(s):
         time.sleep(3)
 
 
+@pytest.mark.nightly
 @scenario(block_time_ms=1000)
 def all_stall(s):
     """No op-node builds blocks for 45 s. Each node tries, and the backoff after each round doubles. Afterwards blocks
@@ -263,6 +264,7 @@ def play_single_faults(s):
     s.wait_ready(*s.c.nodes, timeout=60)
 
 
+@pytest.mark.nightly
 @scenario(block_time_ms=1000)
 def single_faults_at_1_s_blocks(s):
     """One part of the leader's node after the other hangs or dies. None costs more than 3 s."""

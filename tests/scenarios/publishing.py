@@ -95,6 +95,7 @@ def op_nodes_of_failed_signers_restart(s):
     restart_failed_signers(s, lambda n: n.ctl("--yes", "node", "restart"))
 
 
+@pytest.mark.nightly
 @scenario(**OPTIONS)
 def all_signers_fail(s):
     """No node can publish. Each other sequencer is tried, and the first one returns. Every member reports an error. The
@@ -141,6 +142,7 @@ def one_follower_without_gossip(s):
         wait_finding(s, "gossip_missing", None, REPAIR_NOTICED_S)
 
 
+@pytest.mark.nightly
 @scenario(**{**OPTIONS, "flags": ["--healthcheck.unsafe-interval=10"]})
 def catching_up_without_gossip(s):
     """After a long halt, gossip drops the leader's blocks, because they are over 60 s old. The leader stays."""

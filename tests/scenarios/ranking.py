@@ -35,6 +35,7 @@ def follower_without_l1(s):
     assert blind.name not in s.starts(since_ms)
 
 
+@pytest.mark.nightly
 @scenario(block_time_ms=1000)
 def leader_without_l1(s):
     """The leader's op-node has lost L1, and goes on building on its last origin. After a minute it hands over, without
@@ -80,6 +81,7 @@ def share_fault(s, what, switches, seconds):
         time.sleep(8)
 
 
+@pytest.mark.nightly
 @scenario(block_time_ms=1000, flags=["--healthcheck.safe-enabled", "--healthcheck.safe-interval=15"])
 def batcher_is_down(s):
     """The batcher is down, so the safe head gets too old on all nodes. The leader stays, and a failover is as fast as

@@ -37,6 +37,7 @@ def retained_files(node):
     return sorted((node.raft_dir / node.name).glob("*.kept"))
 
 
+@pytest.mark.nightly
 @pytest.mark.alone
 @variants(level_5={"sim": FAST_L1, "flags": SHORT_LOG},
           level_4={"sim": FAST_L1, "flags": [*SHORT_LOG, "--raft.max-level=4"]})
@@ -287,6 +288,7 @@ def a_replaced_block_is_only_locally_safe(s):
     wait_acknowledged(s)
 
 
+@pytest.mark.nightly
 @pytest.mark.alone
 @scenario(form=False, sim=UNBATCHED, flags=SHORT_LOG, block_time_ms=100,
           kinds={0: OutsideNode, 1: OutsideNode, 2: WitnessNode})
