@@ -92,6 +92,9 @@ def outlasts_everything(s, kind):
     lead.call("conductor_addServerAsVoter", emptied.name, emptied.consensus_addr, 0)
     wait_halt(kind, emptied)
     assert emptied.status()["halt"] == lead.status()["halt"] and list(own_dir(emptied).glob("*.snap"))
+    # The snapshot with the halt comes before the entry that makes it a voter, and only a voter can take over.
+    promoted = lead.status()["applied_index"]
+    cl.wait_for(lambda: emptied.status()["applied_index"] >= promoted, 10, f"{emptied.name} to apply its promotion")
     assert s.transfer(lead, emptied) is None
     check()
     assert s.c.leader() is emptied
