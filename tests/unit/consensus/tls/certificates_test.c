@@ -57,6 +57,7 @@ static void test_refused(void **state)
 
     pem = test_pem(&good);
     pem.ca = other_ca.cert;
+    pem.ca_bytes = strlen(other_ca.cert);
     expect_error(&pem, "seq-0", "not valid with --consensus.tls.ca");
     pem = test_pem(&good);
     pem.key = other_ca.key;
