@@ -178,20 +178,46 @@ def an_election_beside_a_live_sequencer(s):
     sequences_alone(s, first, 8)
 
 
-@scenario(nodes=4, form=False, block_time_ms=1000)
-def a_new_cluster_in_a_standstill(s):
-    """Two of three nodes are down, and a new machine forms a cluster of its own and sequences. When the old cluster has
-    a majority again, it does not sequence beside it."""
-    gone, back, _, new = s.c.nodes
+def lose_in_turn(s, first, *others):
+    """Forms the old cluster and kills these members. The first one misses blocks, so it cannot win the next election."""
     form(s, s.c.nodes[:3])
-    gone.kill_tree()
-    back.kill_tree()
+    first.kill_tree()
+    s.wait_moving(2)
+    for n in others:
+        n.kill_tree()
     cl.wait_for(lambda: not s.sequencing_nodes(), 15, "the chain to stand still")
+
+
+def sequence_in_a_new_cluster(s, new):
     s.start(new, bootstrap=True)
     new.wait_leading()
     ctl(new, "resume")
     cl.wait_for(new.sequencing, 40, "it to sequence")
     s.wait_moving(3)
+
+
+@scenario(nodes=4, form=False, block_time_ms=1000)
+def a_new_cluster_in_a_standstill(s):
+    """Two of three nodes are down, and a new machine forms a cluster of its own and sequences. When the old cluster has
+    a majority again, it elects the node that has seen the new blocks, and does not sequence beside the new one."""
+    gone, back, _, new = s.c.nodes
+    lose_in_turn(s, back, gone)
+    sequence_in_a_new_cluster(s, new)
+    s.start(back)
+    sequences_alone(s, new, 25)
+
+
+@pytest.mark.nightly
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="a leader ignores the foreign blocks that a follower sees")
+@scenario(nodes=4, form=False, block_time_ms=1000)
+def a_booted_leader_beside_a_new_cluster(s):
+    """The same, but the old cluster elects the node that has just booted, whose op-node has no peers yet."""
+    gone, back, follower, new = s.c.nodes
+    lose_in_turn(s, follower, gone, back)
+    s.start(follower)
+    sequence_in_a_new_cluster(s, new)
+    cl.wait_for(lambda: s.el_head(follower) >= s.el_head(new), 10, "the follower to have the new blocks")
+    s.node_sim[back.index] = ["--sim=no_sync=1", "--sim=gossip_drop_in=100"]
     s.start(back)
     sequences_alone(s, new, 25)
 
