@@ -121,6 +121,8 @@ void publish_page(struct node *n)
     page.commits_failed_total = n->commits.failed_total;
     page.future_blocks_total = n->commits.future_total;
     page.last_commit_us = n->commits.last_us;
+    page.last_commit_number = n->commits.last_number;
+    page.last_commit_timestamp = n->commits.last_timestamp;
     page.window_count = window_count(&n->core.state->window);
     page.window_bytes = window_bytes(&n->core.state->window);
     page.disk_bytes = storage_disk_bytes(n->core.storage);

@@ -34,6 +34,8 @@ static void send_result(struct core *core, struct commits *commits, const struct
         commits->failed_total++;
     } else {
         commits->ok_total++;
+        commits->last_number = p->block.number;
+        commits->last_timestamp = p->timestamp;
         commits->last_us = (p->stamps.applied - p->stamps.copied) / 1000;
     }
     core_send_rpcd(core, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
@@ -312,6 +314,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
         goto out;
     p.stamps.copied = now;
     p.block.number = view.header.block_number;
+    p.timestamp = view.header.timestamp;
     memcpy(p.block.hash, view.header.block_hash, HASH_SIZE);
     const uint64_t received_ns = first_byte != 0 && first_byte < now ? first_byte : now;
     validate(core, commits, &p.block, &view, received_ns, &verdict);

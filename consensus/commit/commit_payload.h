@@ -39,6 +39,7 @@ struct commit {
     struct log_wait wait; /* Must be the first field, because the callback casts it to the commit. */
     bool is_duplicate;    /* The chain already has the block, so the commit waits for a barrier entry. */
     struct block_id block;
+    uint64_t timestamp;
     struct commit_stamps stamps;
 };
 
@@ -59,6 +60,7 @@ struct commits {
     uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */
     uint64_t next_clock_warning_ms, next_level_warning_ms;
     uint64_t last_us; /* The time from copying the payload to applying its entry, for the last successful commit. */
+    uint64_t last_number, last_timestamp; /* The block of that commit. */
 };
 
 /* Handles MSG_COMMIT, replies now or later, and closes msg->fd. `ring` is NULL until rpcd has sent MSG_RING. */

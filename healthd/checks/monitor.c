@@ -31,14 +31,15 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
     h->empty_blocks = empty_blocks_count(&m->empty.blocks);
     h->client.txpool = m->empty.txpool;
     h->client.may_restart_reset = client_has(h->client.kind, QUIRK_RESTARTS_RESET) && !m->first_reset.is_over;
+    h->el_silent_since_ns = el_watch_silent_since_ns(&m->el_watch, now_ns);
     h->is_full_check = full;
     h->sequence++;
     h->checked_mono_ns = now_ns;
     m->health(m->ctx, &m->page);
 }
 
-/* Publishes the last health result again, with new observations of L1. No health check has run, so checked_mono_ns
- * stays as it is. */
+/* Publishes the last health result again, with new observations of L1 or the execution client. No health check has run,
+ * so checked_mono_ns stays as it is. */
 static void emit_facts(struct monitor *m)
 {
     m->page.last.is_full_check = 0;
@@ -57,6 +58,7 @@ struct monitor *monitor_new(struct outbound *h, const struct config_healthd *con
     m->health = health;
     m->ctx = ctx;
     m->empty = (struct empty_blocks_watch){.outbound = h, .config = config};
+    m->el_watch = (struct el_watch){.outbound = h, .config = config};
     /* The node does not count as unhealthy before its first check. */
     m->page.last = (struct msg_health){
         .healthy = 1,
@@ -80,6 +82,7 @@ void monitor_free(struct monitor *m)
     round_cancel(m->round);
     round_cancel(m->liveness_round);
     empty_blocks_watch_cancel(&m->empty);
+    (void)el_watch_tick(&m->el_watch, false, 0);
     rpc_cancel(m->long_call);
     free(m);
 }
@@ -214,10 +217,22 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
     return min_u64(m->next_full_ns, next);
 }
 
+static uint64_t tick_el_watch(struct monitor *m, uint64_t now_ns)
+{
+    struct msg_health *h = &m->page.last;
+    const uint64_t due_ns = el_watch_tick(&m->el_watch, m->el_seen && h->sequencer_active == NODE_YES, now_ns);
+    /* A slow answer must reach the supervisor before the deadline that the silence has set there. */
+    if (h->el_silent_since_ns != 0 && h->el_silent_since_ns != m->el_watch.since_ns) {
+        h->el_silent_since_ns = 0;
+        emit_facts(m);
+    }
+    return due_ns;
+}
+
 uint64_t monitor_tick(struct monitor *m, uint64_t now_ns)
 {
     uint64_t checks_ns = tick_checks(m, now_ns), liveness_ns = tick_liveness(m, now_ns);
-    return min_u64(checks_ns, liveness_ns);
+    return min_u64(min_u64(checks_ns, liveness_ns), tick_el_watch(m, now_ns));
 }
 
 void monitor_node_event(struct monitor *m, bool up, uint32_t incarnation, uint64_t now_ns)

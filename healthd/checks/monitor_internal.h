@@ -3,6 +3,7 @@
 #define OC_HEALTHD_CHECKS_MONITOR_INTERNAL_H
 
 #include "healthd/checks/client_watch.h"
+#include "healthd/checks/el_watch.h"
 #include "healthd/checks/empty_blocks_watch.h"
 #include "healthd/checks/first_reset.h"
 #include "healthd/checks/monitor.h"
@@ -17,6 +18,7 @@ struct monitor {
     struct page_health page;
     struct node_facts facts;
     struct client_watch client;
+    struct el_watch el_watch;
     struct first_reset first_reset;
     struct empty_blocks_watch empty;
     /* An extra call to op-node with a long timeout, which shows whether a silent op-node is overloaded or hangs. */

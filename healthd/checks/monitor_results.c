@@ -91,12 +91,14 @@ static void apply_sequencer_state(struct monitor *m, const struct round_facts *f
 }
 
 /* Returns true once the execution client has failed to answer EL_SILENT_CHECKS full checks in a row. One failure is not
- * enough, because a connection can break for other reasons. Timeouts do not count while op-node's head advances. An
+ * enough, because a connection can break for other reasons. Timeouts do not count while op-node's head advances, or
+ * while the client answers slowly (el_watch.h). An
  * execution client that has never responded is never reported as gone, because an operator who does not need its RPC
  * may have configured a dummy address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    bool is_slow = f->el_timeouts > 0 && now_ns < m->head_moved_ns + LIMIT_CLIENT_MS * MS_NS;
+    const uint64_t alive_ns = max_u64(m->head_moved_ns, m->el_watch.answer_ns);
+    bool is_slow = f->el_timeouts > 0 && now_ns < alive_ns + LIMIT_CLIENT_MS * MS_NS;
     if (f->el_answered)
         m->el_seen = true;
     if (!m->el_seen || f->el_unanswered < ROUND_EL_CALLS || is_slow) {

@@ -59,6 +59,8 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
 {
     enum client_error error = rpc_read_error(a);
     if (a->rc == NODE_OK) {
+        if (c->job.cmd.head_valid) /* op-node's status may have shown an older head. */
+            c->head = c->job.cmd.head;
         wake_sequencer(c);
         command_finish(c, NODE_OK, NODE_YES, "", now_ns);
     } else if (a->rc != NODE_REFUSED) {
@@ -67,6 +69,10 @@ void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t n
         command_finish(c, a->rc, NODE_DONT_KNOW, a->text, now_ns);
     } else if (error == CLIENT_ERROR_RUNNING) {
         command_finish(c, NODE_ALREADY, NODE_YES, a->text, now_ns);
+    } else if (c->job.cmd.head_valid && !block_id_equal(&c->head, &c->job.cmd.head)) {
+        /* op-node's status was right to show a lower head, as after a rewind that left its execution client alone. */
+        c->replay.is_start_refused = true;
+        command_call_now(c, STAGE_READ_STATUS, now_ns);
     } else if (error == CLIENT_ERROR_OTHER_HEAD && c->lacks_safe_head && !command_can_start_directly(c)) {
         command_finish(c, NODE_NO_HEAD, NODE_NO, "op-node needs a newer block to finish execution-layer sync", now_ns);
     } else if (error == CLIENT_ERROR_OTHER_HEAD) {

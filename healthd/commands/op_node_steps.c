@@ -284,6 +284,7 @@ static void note_posted(struct commands *c, uint64_t now_ns)
         c->first_post_ns = now_ns;
     }
     c->progress_ns = now_ns;
+    c->replay.is_start_refused = false;
     c->next_post++;
 }
 

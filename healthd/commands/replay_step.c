@@ -109,10 +109,18 @@ static bool is_at_consensus_head(const struct replay_input *c, const struct bloc
     return !c->cmd->head_valid || block_id_equal(own, &c->cmd->head);
 }
 
+/* Returns true if op-node may be on the consensus head although its status shows a lower one, and would refuse the
+ * start otherwise. The newest op-node does not update its status while its derivation waits for L1. */
+static bool may_start_unseen(const struct replay_input *c)
+{
+    return c->cmd->verb == NODE_CMD_TAKEOVER && has_quirk(c, QUIRK_CHECKS_START) && !c->is_start_refused &&
+           c->cmd->head_valid && hash_is_known(c->own.hash) && c->own.number < c->cmd->head.number;
+}
+
 static bool must_query_el(const struct replay_input *c)
 {
     bool starts = c->cmd->verb == NODE_CMD_TAKEOVER || c->cmd->verb == NODE_CMD_START;
-    if (c->cmd->needs_blocks != 0 || c->too_large != 0 || has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
+    if (c->cmd->needs_blocks != 0 || c->too_large != 0 || has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK) || may_start_unseen(c))
         return true;
     /* Before the sequencer starts, check that the execution client really has op-node's head. */
     return starts && hash_is_known(c->own.hash) && is_at_consensus_head(c, &c->own);
@@ -212,7 +220,8 @@ void replay_decide(const struct replay_input *c, struct replay_step *s)
         *s = (struct replay_step){.action = REPLAY_QUERY_EL, .number = REPLAY_LATEST_BLOCK};
     else if (!hash_is_known(own.hash))
         plan_first_head(c, s);
-    else if (!el_lacks_blocks(c) && is_at_consensus_head(c, &own))
+    else if ((!el_lacks_blocks(c) && is_at_consensus_head(c, &own)) ||
+             (may_start_unseen(c) && block_id_equal(&c->el.latest, &c->cmd->head)))
         s->action = REPLAY_AT_HEAD;
     else if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK) && c->cmd->head_valid)
         plan_for_any_block_client(c, &own, s);

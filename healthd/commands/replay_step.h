@@ -5,7 +5,8 @@
  * 1. The execution client's head is needed, but has not been read yet: read it.
  * 2. op-node has no head: wait. If op-node is waiting for its first block (execution-layer sync), post the blocks that
  *    its execution client can execute next.
- * 3. op-node is at the consensus head, and its execution client has that block: done.
+ * 3. op-node is at the consensus head, and its execution client has that block: done. For a start, the execution
+ *    client's head is enough if op-node itself refuses a wrong head (QUIRK_CHECKS_START), because its status can lag.
  * 4. The client makes any block that it receives its head (QUIRK_ACCEPTS_ANY_BLOCK). An old block would cause an unsafe
  *    reorg, so find the last block that the execution client shares with the chain, and post only the later ones.
  * 5. The execution client has lost blocks below op-node's head. op-node ignores such blocks, so import them through
@@ -37,8 +38,9 @@ struct replay_input {
     struct block_id own;            /* op-node's unsafe head, or all zero if op-node reports none. */
     struct el_blocks el;
     bool has_engine;
-    bool has_imported;  /* All blocks up to the consensus head were imported through the Engine API. */
-    uint64_t too_large; /* The number of a block that is too large for op-node's RPC, or 0. */
+    bool is_start_refused; /* op-node has refused to start on the consensus head, and was sent no payload since. */
+    bool has_imported;     /* All blocks up to the consensus head were imported through the Engine API. */
+    uint64_t too_large;    /* The number of a block that is too large for op-node's RPC, or 0. */
 };
 
 enum replay_action {

@@ -42,6 +42,8 @@ struct msg_health {
     /* Calls to the execution client have timed out, as opposed to being refused. If HEALTH_EL_GONE is reported, the
      * client may then be merely overloaded. */
     uint64_t el_times_out;
+    /* Since when the execution client of a sequencing op-node has answered nothing, not even slowly, or 0. */
+    uint64_t el_silent_since_ns;
     uint64_t peer_count;
     /* The number of consecutive blocks without user transactions while the transaction pool kept growing. The value is
      * 0 unless the pool has grown often enough to justify a warning. */

@@ -89,6 +89,7 @@ struct page_consensus {
     uint64_t future_blocks_total; /* The commits that were rejected for a timestamp ahead of the quorum's clocks. */
     /* The duration of the last commit, from its receipt until its log entry was applied (struct commit_stamps). */
     uint64_t last_commit_us;
+    uint64_t last_commit_number, last_commit_timestamp; /* The block of the last successful commit at this node. */
     uint64_t elections_total;
     uint64_t rewinds_total;        /* The number of rewinds that discarded acknowledged blocks. */
     uint64_t rewound_blocks_total; /* The number of blocks that those rewinds discarded. */

@@ -14,7 +14,7 @@
 #define NEEDS_TIME_MS 12000
 #define FLAWS_NEED_TIME (FLAW(RESET) | FLAW(DIVERGED) | FLAW(BEHIND))
 /* The backoff between two attempts of one node. */
-#define BACKOFF_FIRST_MS 5000
+#define BACKOFF_FIRST_MS 10000
 #define BACKOFF_MAX_MS 300000
 /* A candidate and its voters write term and vote, and the leader an entry before its first block. Elections that are
  * too short for this back off, which takes as long again. */

@@ -15,11 +15,8 @@
 #define FLAWS_PLAIN (FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CONSENSUS))
 /* The conductor only knows the block time that it has measured. */
 #define LATE_SLACK_MS 50
-/* The backoff between two rounds doubles from the first to the second of these. */
-#define BACKOFF_FIRST_MS 5000
-#define BACKOFF_MAX_MS 300000
-/* A repaired voter may claim its attempt for this long. */
-#define CLAIM_MS 15000
+/* The shortest backoff between two rounds. */
+#define BACKOFF_MS 10000
 
 static bool is_recent(const struct world *w, uint64_t at_ms, uint64_t life_ms)
 {
@@ -106,15 +103,6 @@ static bool builds_orphaned_blocks(const struct host *h)
     return !block_is_good(w, w->chain_head) && !is_recent(w, h->truth.elected_ms, STALE_MS - LATE_SLACK_MS);
 }
 
-/* A repaired voter does not wait for the full verdict on the leader's gossip. Two unpublished blocks are enough. A
- * third that arrives does not clear the leader at once, because a follower cannot import it without the other two. */
-static bool yields_to_repaired_voter(const struct host *from, const struct host *to)
-{
-    const struct world *w = from->world;
-    const bool is_unpublished = from->truth.unpublished >= 2 || is_recent(w, from->truth.unpublished_pair_ms, STALE_MS);
-    return is_unpublished && to != NULL && is_recent(w, to->truth.unable_ms, CLAIM_MS);
-}
-
 static void check_target(const struct host *from, const struct host *to)
 {
     struct world *w = from->world;
@@ -139,12 +127,10 @@ static void check_rate(const struct host *from)
 {
     struct world *w = from->world;
     struct truth *t = &w->truth;
-    uint64_t lasted_ms = w->now_ms - later(t->trouble_ms, t->fault_ms), rounds = 1;
+    const uint64_t lasted_ms = w->now_ms - later(t->trouble_ms, t->fault_ms), rounds = 1 + lasted_ms / BACKOFF_MS;
     if (t->transfer_ms < t->fault_ms)
         t->trouble_transfers = 0;
     t->transfer_ms = w->now_ms;
-    for (uint64_t at_ms = 0, backoff_ms = BACKOFF_FIRST_MS; (at_ms += backoff_ms) <= lasted_ms; rounds++)
-        backoff_ms = earlier(2 * backoff_ms, BACKOFF_MAX_MS);
     /* A round ends with the return of the best voter. Raft may also elect a voter that only passes leadership on.
      * Each voter's repair may become visible after the last fault, and earns an attempt, which ends with a transfer. */
     if (++t->trouble_transfers > rounds * (world_count_voters(w) + 1) + UINT64_C(2) * world_count_voters(w))
@@ -186,8 +172,8 @@ void check_transfer(struct host *from, const struct host *to)
     bool is_late = is_recent(w, late_ms, late_ms > t->sequencer_since_ms ? STALE_MS : LATE_SLACK_MS);
     bool is_held = (from->truth.flaws & FLAW(HELD)) != 0 && (to == NULL || (to->truth.flaws & FLAW(HELD)) != 0);
     bool is_preferred = !has_committed && to != NULL && to->options.raft_priority > from->options.raft_priority;
-    bool is_suspected = from->truth.suspected_until_ms > w->now_ms || falls_behind(from) ||
-                        builds_orphaned_blocks(from) || yields_to_repaired_voter(from, to);
+    bool is_suspected =
+        from->truth.suspected_until_ms > w->now_ms || falls_behind(from) || builds_orphaned_blocks(from);
     if (to != NULL)
         check_target(from, to);
     if (!is_worse(from, to, has_committed) && !is_preferred && !is_suspected && (!is_late || is_held))

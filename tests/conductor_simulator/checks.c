@@ -87,6 +87,7 @@ void check_view(struct host *h)
     if (c->agreement.leaders_seen > seen) {
         world_log(w, h, "leads term %" PRIu64, v.term);
         w->leaders_seen++;
+        check_rate_note(w, &w->election_rate, "elections");
         h->truth.elected_ms = w->now_ms;
         w->cluster = c;
     }

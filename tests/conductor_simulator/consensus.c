@@ -283,9 +283,9 @@ static void log_attempt(struct host *h, const struct msg_status_report *r)
     if (!h->world->verbose)
         return;
     snprintf(line, sizeof line,
-             "round=%" PRIu64 " result=%u repair=%u eligibility=%u first_sign=%u gossip=%" PRIu64
+             "round=%" PRIu64 " result=%u turn=%" PRIu64 " eligibility=%u first_sign=%u gossip=%" PRIu64
              " missed=%u no_peers=%u objection=%" PRIu64,
-             a->round.number, a->result, a->repair, a->eligibility, a->first_sign, r->failover.gossip, a->misses,
+             a->round.number, a->result, a->term, a->eligibility, a->first_sign, r->failover.gossip, a->misses,
              a->has_no_peers, a->objection_term);
     if (strcmp(line, h->logged_attempt) != 0)
         world_log(h->world, h, "reports %s", line);

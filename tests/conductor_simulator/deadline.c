@@ -1,4 +1,4 @@
-/* The longest progress deadline that docs/internals/rounds.md permits, computed from the blocks and transfers that
+/* The longest progress deadline that docs/reference/failover.md permits, computed from the blocks and transfers that
  * really happened. It uses neither the product's state nor its constants. */
 #include "tests/conductor_simulator/world.h"
 
@@ -6,7 +6,9 @@
 
 #define DECAY_MS 600000
 #define MAX_DEADLINE_MS 30000
-#define FIRST_BACKOFF_MS 5000
+#define BACKOFF_STEP_MS 10000
+/* The time that the attempts of a round take beyond this counts as part of its backoff. */
+#define ATTEMPTS_MS 60000
 /* A conductor measures the block time, and learns of a commit a moment after it happened. */
 #define SLACK_MS 50
 
@@ -69,15 +71,16 @@ struct slow_block_cost deadline_cost_of(const struct world *w, uint64_t delay_ms
         if (i < doublings)
             cost.lost_ms = round_ms;
     }
-    /* With the most sequencers that are simulated, the doubling ends at a quarter of the longest deadline. */
-    if (doublings < sequencers && delay_ms + w->block_time_ms + transfer_ms < MAX_DEADLINE_MS / 4)
+    if (doublings < sequencers && delay_ms + w->block_time_ms + transfer_ms < MAX_DEADLINE_MS)
         return cost;
     /* Otherwise, the block may have to wait for a backoff that is long enough. */
     cost.lost_ms = round_ms;
     cost.transfers = sequencers - 1;
-    for (uint64_t backoff_ms = FIRST_BACKOFF_MS; backoff_ms < delay_ms; backoff_ms *= 2) {
+    const uint64_t attempts_ms = earlier(round_ms, ATTEMPTS_MS);
+    for (uint64_t backoff_ms = BACKOFF_STEP_MS; attempts_ms + backoff_ms < round_ms + delay_ms;
+         backoff_ms += BACKOFF_STEP_MS) {
         cost.transfers += sequencers - 1;
-        cost.lost_ms += backoff_ms + round_ms;
+        cost.lost_ms += attempts_ms + backoff_ms;
     }
     return cost;
 }

@@ -68,18 +68,6 @@ static void heal_conductor(struct host *h)
             faults_heal_link(h, other);
 }
 
-/* It has failed a health check for so long that its conductor must know, and will pass it after the repair. */
-static bool fails_check(const struct host *h)
-{
-    static const enum flaw CHECKED[] = {FLAW_GONE, FLAW_CLIENT, FLAW_PEERS};
-    const struct world *w = h->world;
-    for (size_t i = 0; i < sizeof CHECKED / sizeof *CHECKED; i++)
-        if ((h->truth.flaws & 1U << CHECKED[i]) != 0 && h->truth.since_ms[CHECKED[i]] + UNRESPONSIVE_MS <= w->now_ms &&
-            (CHECKED[i] != FLAW_PEERS || opnode_count_peers(&h->opnode) >= h->options.min_peer_count))
-            return true;
-    return false;
-}
-
 /* Nobody but its operator can restart such a client, and some states end only with a restart. */
 static bool needs_restart(const struct host *h)
 {
@@ -87,25 +75,21 @@ static bool needs_restart(const struct host *h)
     return !h->managed && (opnode_holds_refused(o) || (h->truth.flaws & FLAW(DIVERGED)) != 0);
 }
 
-/* Returns whether the repair is certainly visible. */
-static bool heal_sequencer(struct host *h)
+static void heal_sequencer(struct host *h)
 {
     struct world *w = h->world;
     struct opnode *o = &h->opnode;
     const bool restarts = !o->up || needs_restart(h) || dice_chance(&w->dice, RESTART_PERCENT);
-    /* No health check of its own shows that another conductor uses this op-node too. */
-    const bool was_shared = truth_is_op_node_shared(h);
-    if (o->foreign.is_on || was_shared)
+    if (o->foreign.is_on || truth_is_op_node_shared(h))
         faults_end_mix_up(w);
     faults_end_on(h);
     h->node_l1 = (struct l1_source){.delay_ms = h->node_l1.delay_ms};
     w->liveness.recurring[h->index].kind = RECURS_NEVER;
     if (!restarts)
-        return !was_shared && fails_check(h);
+        return;
     opnode_kill(o, RESTART_MS, 0);
     if (h->sup.up || (h->powered && !h->managed)) /* else it starts with its supervisor or its machine */
         o->up_at_ms = w->now_ms + RESTART_MS;
-    return true;
 }
 
 static void keep_source_broken(const struct world *w, struct l1_source *s)
@@ -130,7 +114,7 @@ static void keep_broken(struct host *h)
 
 /* ---- the cluster ---- */
 
-bool heal_quorum(struct world *w)
+void heal_quorum(struct world *w)
 {
     struct liveness *l = &w->liveness;
     truth_look(w);
@@ -143,13 +127,12 @@ bool heal_quorum(struct world *w)
         world_log(w, h, "is in the healed quorum");
         heal_conductor(h);
     }
-    const bool is_visible = heal_sequencer(l->healed);
+    heal_sequencer(l->healed);
     for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
         if (h != l->healed && !h->absent)
             keep_broken(h);
     faults_make_permanent(w, &w->l1.fork_until_ms);
     world_wake(w);
-    return is_visible;
 }
 
 void heal_everything(struct world *w)

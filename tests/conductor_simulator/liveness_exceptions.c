@@ -194,7 +194,7 @@ static bool is_unconfirmed(const struct world *w)
         follower = h;
     }
     return follower == NULL ||
-           l->unpublished_ms[follower->index] > later(w->replica.served_ms, l->restarts[follower->index].last_ms);
+           l->unpublished_ms[follower->index] > later(w->replica.served_ms, l->restarted_ms[follower->index]);
 }
 
 /* The healed sequencer has had its attempt, and has published blocks. But each follower that could have confirmed that
@@ -203,7 +203,7 @@ static bool is_wrongly_accused(struct world *w)
 {
     const struct host *healed = w->liveness.healed;
     bool is_accused = false;
-    const uint64_t since_ms = later(w->replica.served_ms, w->liveness.repairs[healed->index].last_ms);
+    const uint64_t since_ms = later(w->replica.served_ms, w->liveness.repaired_ms[healed->index]);
     if (world_find_leader(w) == healed || w->liveness.published_ms[healed->index] < since_ms)
         return false;
     for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
@@ -225,6 +225,20 @@ static bool is_at_safe_lag(const struct world *w)
     const uint64_t limit = healed->options.max_safe_lag;
     return opnode_is_at_safe_lag(&healed->opnode) ||
            (limit != 0 && w->blocks[w->chain_head].id.number >= w->blocks[find_batched(w)].id.number + limit);
+}
+
+/* The end of one of these may look like a repair to the other members. */
+#define FLAWS_VISIBLE                                                                                                  \
+    (FLAW(CONSENSUS) | FLAW(WORKER) | FLAW(LINK) | FLAW(FORBIDDEN) | FLAW(GONE) | FLAW(CLIENT) | FLAW(RESET) |         \
+     FLAW(PEERS) | FLAW(BUILDER_PARTIAL) | FLAW(BUILDER_DOWN) | FLAW(OLD_SAFE_HEAD))
+
+void liveness_note_repair(const struct host *h, unsigned flaws)
+{
+    struct world *w = h->world;
+    if ((flaws & FLAWS_VISIBLE) != 0)
+        w->liveness.repaired_ms[h->index] = w->now_ms;
+    if ((flaws & FLAW(GONE)) != 0)
+        w->liveness.restarted_ms[h->index] = w->now_ms;
 }
 
 enum liveness_exception liveness_find_exception(struct world *w)

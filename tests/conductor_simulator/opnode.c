@@ -118,7 +118,7 @@ void opnode_start(struct opnode *o)
     o->incarnation++;
     o->refused_starts = 0;
     o->blank_until_ms = now_ms(o) + dice_below(&w->dice, 500);
-    o->hang_until_ms = 0;
+    o->hang_until_ms = o->loop.waits_until_ms = 0;
     o->committed = o->heavy.importing = 0;
     o->pending_count = o->heard_count = o->told_count = 0;
     o->status_free_ms = 0;
@@ -190,7 +190,8 @@ static void work(struct opnode *o)
     bool client_works = o->client_hang_until_ms <= now;
     if (client_works && o->heavy.importing != 0 && o->heavy.busy_until_ms <= now)
         finish_import(o);
-    bool is_free = client_works && o->heavy.importing == 0 && (!opnode_is_committing(o) || opnode_has_actor(o));
+    bool is_free = client_works && o->heavy.importing == 0 && o->loop.waits_until_ms <= now &&
+                   (!opnode_is_committing(o) || opnode_has_actor(o));
     if (is_free && !opnode_awaits_block(o))
         opnode_step_derivation(o);
     if (is_free && !opnode_is_resetting(o) && o->deaf_until_ms <= now) {
@@ -210,9 +211,9 @@ static void work(struct opnode *o)
 static uint64_t find_due_ms(const struct opnode *o)
 {
     const uint64_t times[] = {
-        o->hang_until_ms, o->blank_until_ms, o->client_hang_until_ms, o->deaf_until_ms, o->poll_ms,
-        o->derive_ms,     o->reset_ms,       o->reset_end_ms,         o->adopt_ms,      o->sync_ms,
-        o->start.at_ms,   o->wake_ms,        o->heavy.busy_until_ms};
+        o->hang_until_ms, o->blank_until_ms, o->client_hang_until_ms, o->deaf_until_ms,      o->poll_ms,
+        o->derive_ms,     o->reset_ms,       o->reset_end_ms,         o->adopt_ms,           o->sync_ms,
+        o->start.at_ms,   o->wake_ms,        o->heavy.busy_until_ms,  o->loop.waits_until_ms};
     uint64_t due_ms = NEVER;
     for (size_t i = 0; i < sizeof times / sizeof *times; i++)
         if (times[i] > now_ms(o))

@@ -80,6 +80,12 @@ struct opnode {
     uint64_t lonely_until_ms;    /* it has no peers */
     uint64_t unsigned_until_ms;  /* its signer fails, so it commits blocks but does not publish them */
     uint64_t no_gossip_until_ms; /* it has peers, but receives no blocks from them */
+    /* Its event loop waits for L1, so it neither derives nor imports, and its status keeps these heads. Since optimism
+     * pull request 22241, its sequencer goes on meanwhile. */
+    struct opnode_loop {
+        uint64_t waits_until_ms;
+        uint32_t head, safe;
+    } loop;
     struct {
         struct slowdown slowdown;
         uint64_t until_ms;

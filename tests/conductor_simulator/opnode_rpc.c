@@ -71,8 +71,9 @@ static void tell_status(struct opnode *o, uint64_t id)
         s.finalized = ref_of_l2(w, o->finalized);
     if (has_heads && (!opnode_is_resetting(o) || w->like->resets_at_once)) {
         s.current_l1 = ref_of_l1(w, o->l1_current);
-        s.unsafe = ref_of_l2(w, o->head);
-        s.safe = ref_of_l2(w, o->safe);
+        const bool is_waiting = o->loop.waits_until_ms > w->now_ms;
+        s.unsafe = ref_of_l2(w, is_waiting ? o->loop.head : o->head);
+        s.safe = ref_of_l2(w, is_waiting ? o->loop.safe : o->safe);
     }
     if (w->status_ms > 0)
         ask_l1_for_status(o, id, &s);

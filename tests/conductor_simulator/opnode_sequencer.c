@@ -357,6 +357,7 @@ void opnode_activate(struct opnode *o, uint64_t id)
     world_log(w, o->host, "sequencer starts on %u", (unsigned)opnode_head(o)->id.number);
     check_started(o, &w->hosts[id % HOSTS_MAX]);
     w->starts++;
+    check_rate_note(w, &w->start_rate, "starts of a sequencer");
     o->start_count++;
     o->active = o->is_just_started = true;
     opnode_schedule(o);

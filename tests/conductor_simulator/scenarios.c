@@ -409,6 +409,8 @@ static const struct scenario SCENARIOS[] = {
     {"a clock jump", scenario_clock_jump, 80, false},
     {"a partial partition", scenario_partial_partition, 100, false},
     {"overloaded builders", scenario_overloaded_builders, 20, false},
+    {"waiting event loops", scenario_waiting_event_loops, 40, false},
+    {"wrong parents", scenario_wrong_parents, 10, false},
     {"hours", scenario_hours, 2, false},
     {"a dead voter", scenario_dead_voter, 100, false},
     {"an interrupted replacement", scenario_interrupted_replacement, 100, false},

@@ -53,6 +53,8 @@ void scenario_follower_without_gossip(struct world *w);
 void scenario_clock_jump(struct world *w);
 void scenario_partial_partition(struct world *w);
 void scenario_overloaded_builders(struct world *w);
+void scenario_waiting_event_loops(struct world *w);
+void scenario_wrong_parents(struct world *w);
 
 /* ---- scenarios_clocks.c ---- */
 void scenario_slow_clocks(struct world *w);

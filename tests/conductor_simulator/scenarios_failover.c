@@ -9,8 +9,9 @@
 /* Longer than the 30 s after which a suspicion ends or a slow criterion causes a transfer. */
 #define LASTING_MS 40000
 #define UNPUBLISHED_BACKOFF_MS 30000
-#define GOSSIP_AGE_MS 60000
-#define TOO_OLD_BACKOFF_MS 90000
+#define SLOW_BACKOFF_MS 60000
+/* How long a leader has to catch up. */
+#define RECOVERY_MS 12000
 #define LONGEST_BACKOFF_MS 300000
 /* The limit of 5 s, plus the fraction of a second that a timestamp omits. */
 #define AHEAD_MAX_MS 6000
@@ -85,16 +86,6 @@ void scenario_heavy_block(struct world *w)
     faults_end(w, false);
 }
 
-/* Rounds are five minutes apart while gossip takes the blocks. Afterwards the backoff doubles from 90 s. */
-static uint64_t count_slow_rounds(const struct world *w, uint64_t for_ms)
-{
-    const bool is_too_old = w->blocks[w->chain_head].slot_ms + GOSSIP_AGE_MS < world_true_ms(w);
-    uint64_t rounds = 1, backoff_ms = is_too_old ? TOO_OLD_BACKOFF_MS : LONGEST_BACKOFF_MS;
-    for (uint64_t at_ms = backoff_ms; at_ms <= for_ms; at_ms += backoff_ms, rounds++)
-        backoff_ms = earlier(2 * backoff_ms, LONGEST_BACKOFF_MS);
-    return rounds;
-}
-
 /* Runs for that long. Returns the most blocks that a new leader's op-node lacked when it was elected. */
 static uint64_t run_and_find_backlog(struct world *w, uint64_t for_ms)
 {
@@ -124,7 +115,7 @@ void scenario_shared_slowdown(struct world *w)
     const uint64_t backlog = run_and_find_backlog(w, for_ms);
     /* If the head keeps falling behind, each sequencer may try once in each round whether another one is faster. */
     const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
-    const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * count_slow_rounds(w, for_ms) : 0;
+    const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * (1 + for_ms / SLOW_BACKOFF_MS) : 0;
     /* If an import ends during the transfer, the successor commits at once, exactly as after a hang. The deadline must
      * not grow after a hang, so the next heavy block may miss it too. */
     expect_transfers(w, leaders, attempts + w->truth.deadline.apparent_hangs - hangs);
@@ -318,4 +309,44 @@ void scenario_overloaded_builders(struct world *w)
     expect_transfers(w, leaders, most);
     expect_stall(w, planned_stall_ms(w));
     faults_end(w, false);
+}
+
+/* ---- clients that say less than their commits ---- */
+
+/* All op-nodes wait for the same L1 provider, but the leader's sequencer goes on. It is the only one that has the
+ * blocks, so it must keep leading, and must be started again if it is stopped. */
+void scenario_waiting_event_loops(struct world *w)
+{
+    struct host *leader = expect_calm(w);
+    if (opnode_has_actor(&leader->opnode))
+        return;
+    const uint64_t leaders = begin_measuring(w);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        h->opnode.loop = (struct opnode_loop){NEVER, h->opnode.head, h->opnode.safe};
+    run_ms(w, 10000 + dice_below(&w->dice, 90000));
+    expect_transfers(w, leaders, 0);
+    expect_stall(w, planned_stall_ms(w));
+
+    w->playing = "a start while the status lags";
+    const uint64_t acked_count = w->acked_count;
+    /* The stop may be noticed only when the block is late. The others then have their attempts, and a backoff. */
+    const uint64_t stall_ms = truth_count_sequencers(w) * (RECOVERY_MS + progress_single_fault_ms(w));
+    opnode_stop_by_hand(&leader->opnode);
+    for (world_wake(w); w->acked_count < acked_count + TIMELY_RUN_BLOCKS; world_step(w))
+        expect_stall(w, stall_ms);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+        h->opnode.loop.waits_until_ms = 0;
+        opnode_wake(&h->opnode);
+    }
+}
+
+/* Every op-node builds blocks with a wrong parent, and its conductor restarts the sequencer to make it drop them.
+ * check_rates.c fails the run if that happens without a backoff. */
+void scenario_wrong_parents(struct world *w)
+{
+    (void)expect_calm(w);
+    faults_hit_all(w, HOST_COMMITS_REFUSED, NEVER);
+    run_ms(w, 60000 + dice_below(&w->dice, 240000));
+    faults_end(w, false);
+    expect_progress(w, 3);
 }

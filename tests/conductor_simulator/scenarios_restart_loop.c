@@ -6,9 +6,9 @@
 #include <inttypes.h>
 
 #define BLOCK_MS 20000
-/* The backoffs of 5, 10, 20 and 40 s, and the attempts between them. Any of them may be spoilt by the restarts. */
+/* The backoffs of 10, 20 and 30 s, and the attempts between them. Any of them may be spoilt by the restarts. */
 #define STALL_MAX_MS 300000
-/* The bound of the liveness mode for an outage that has only just begun. */
+/* A healthy voter gets its turn in the first round. */
 #define UNPUBLISHED_MAX_MS 60000
 
 static void restart(struct host *h, bool includes_conductor, uint64_t down_ms)
@@ -125,14 +125,6 @@ static struct host *find_next_to_restart(struct world *w, struct host *last, uin
     return last;
 }
 
-/* Each voter is owed an attempt, and another within 15 s of its first restart. At 2 s blocks, the attempts of more than
- * five sequencers do not fit into 60 s. */
-static uint64_t find_excess_ms(const struct world *w)
-{
-    const uint64_t sequencers = truth_count_sequencers(w), attempt_ms = 5 * w->block_time_ms;
-    return w->block_time_ms > 1000 && sequencers > 5 ? (sequencers - 5) * 2 * attempt_ms : 0;
-}
-
 /* All sequencers have the same hidden fault. One of the first is repaired invisibly just after its attempt. The
  * op-nodes of the others restart in turn, so that one of them has always earned another attempt. */
 void scenario_endless_repairs(struct world *w)
@@ -153,7 +145,7 @@ void scenario_endless_repairs(struct world *w)
     faults_hit_all(w, fault, NEVER);
     for (; *last_block_ms <= healed_ms; run_ms(w, 50)) {
         if (w->now_ms > due_ms)
-            world_fail(w, "a voter that was repaired after its attempt waits for over twice the outage plus 60 s");
+            world_fail(w, "a voter that was repaired after its attempt waits for longer than the guarantee allows");
         struct host *leader = world_find_leader(w);
         if (leader == NULL)
             continue;
@@ -164,7 +156,7 @@ void scenario_endless_repairs(struct world *w)
             continue;
         if (healed_ms == NEVER) {
             healed_ms = w->now_ms;
-            due_ms = healed_ms + 2 * (healed_ms - begin_ms) + UNPUBLISHED_MAX_MS + find_excess_ms(w);
+            due_ms = healed_ms + check_liveness_longest_ms(w);
             faults_hit(healed, fault, w->now_ms);
         }
         const uint32_t candidates = have_led & ~(1U << leader->index | 1U << healed->index);

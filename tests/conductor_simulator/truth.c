@@ -215,8 +215,6 @@ void truth_note_gossip(struct host *h, bool is_received)
 {
     struct host_truth *t = &h->truth;
     t->unpublished = is_received ? 0 : t->unpublished + 1;
-    if (t->unpublished >= 2)
-        t->unpublished_pair_ms = h->world->now_ms;
     if (t->unpublished >= UNPUBLISHED_MIN)
         t->suspected_until_ms = NEVER;
     else if (is_received && t->suspected_until_ms == NEVER)
@@ -309,7 +307,7 @@ static void look_at_host(struct host *h, struct reach *r)
     add_flaws(h, flaws);
     if ((flaws & FLAWS_UNABLE) == 0 && (h->truth.flaws & FLAWS_UNABLE) != 0)
         world_log(h->world, h, "truth: it is able");
-    check_liveness_note_repair(h, h->truth.flaws & ~flaws);
+    liveness_note_repair(h, h->truth.flaws & ~flaws);
     h->truth.flaws = flaws;
     check_orders_look(h, !r->is_cut);
     r->working |= (unsigned)((flaws & (FLAW(CONSENSUS) | FLAW(LINK))) == 0) << h->index;

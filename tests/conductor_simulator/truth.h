@@ -55,7 +55,6 @@ struct host_truth {
     uint64_t timeout_ms;                /* when it last transferred leadership while it was late */
     uint64_t cut_ms[NETWORK_NODES_MAX]; /* the last time without a link to each host */
     unsigned unpublished;               /* its consecutive fresh blocks that gossip brought to no working follower */
-    uint64_t unpublished_pair_ms;       /* when it last built the second of two such blocks */
     uint64_t suspected_until_ms;        /* it may be suspected of not publishing until then */
 };
 

@@ -21,6 +21,7 @@
 #include "shared/shm/page_contents.h"
 #include "supervisor/conductor/conductor.h"
 #include "tests/conductor_simulator/check_orders.h"
+#include "tests/conductor_simulator/check_rates.h"
 #include "tests/conductor_simulator/faults.h"
 #include "tests/conductor_simulator/l1.h"
 #include "tests/conductor_simulator/liveness.h"
@@ -315,6 +316,7 @@ struct world {
     struct world_orders orders;
     struct replica replica;
     struct liveness liveness;
+    struct rate election_rate, start_rate;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
     uint64_t job_count, shown_job, shown_number, voided_count;
     uint64_t leaked_ms;       /* when a client last gossiped a block whose commit had failed; 0: never */

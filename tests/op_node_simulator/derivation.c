@@ -245,7 +245,7 @@ static void on_timer(uv_timer_t *timer)
     const struct sim *s = d->s;
     uint64_t now = clock_mono_ms(), number = l1_head(&s->l1, clock_wall_ms());
     if (s->mis.value[SW_hang] || s->mis.value[SW_freeze_head] || s->mis.value[SW_el_hang] || s->mis.value[SW_no_l1] ||
-        head_is_syncing(s->head) || head_is_choked(s->head))
+        s->mis.value[SW_loop_waits] || head_is_syncing(s->head) || head_is_choked(s->head))
         return;
     if (!are_first_resets_over(d, d->first_resets))
         return;

@@ -56,6 +56,8 @@ bool sim_finds_invalid(struct sim *s, const struct block_ref *ref)
 
 int sim_add_block(struct sim *s, const struct block_ref *ref, const uint8_t *record, size_t len, const char *via)
 {
+    if (s->mis.value[SW_loop_waits])
+        return CHAIN_KNOWN;
     if (!sim_finds_invalid(s, ref))
         return head_take(s->head, ref, record, len, via);
     head_take_invalid(s->head);
@@ -233,6 +235,11 @@ static void on_node_request(void *ctx, struct http_request *req)
     n_held = 0;
 }
 
+static void serve_el_later(struct sim *s, void *data)
+{
+    rpc_serve(s, data, rpc_el_methods);
+}
+
 static void on_el_request(void *ctx, struct http_request *req)
 {
     struct sim *s = ctx;
@@ -244,6 +251,8 @@ static void on_el_request(void *ctx, struct http_request *req)
                      "", 0);
     else if (strcmp(http_request_path(req), "/engine") == 0)
         rpc_engine_serve(s, req);
+    else if (s->mis.value[SW_el_delay_ms] > 0)
+        sim_after(s, (uint64_t)s->mis.value[SW_el_delay_ms], serve_el_later, req);
     else
         rpc_serve(s, req, rpc_el_methods);
 }

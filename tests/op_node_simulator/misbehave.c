@@ -6,6 +6,7 @@
 #include "shared/base/log.h"
 #include "tests/op_node_simulator/derivation.h"
 #include "tests/op_node_simulator/flashblocks.h"
+#include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
 #include "tests/op_node_simulator/sim.h"
 
@@ -179,6 +180,10 @@ static void act(struct sim *s, enum sim_switch sw, int64_t old)
         break;
     case SW_stray_flashblocks:
         flashblocks_stray(s->flashblocks);
+        break;
+    case SW_loop_waits:
+        if (old == 0)
+            s->head_at_wait = *head_get(s->head);
         break;
     case SW_grandchildren:
         leave_grandchildren(value);

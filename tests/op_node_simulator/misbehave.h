@@ -64,6 +64,8 @@
     X(el_lost, "the execution client loses this many of the newest blocks, now; op-node notices after 5 s")            \
     X(loss_unnoticed, "op-node notices el_lost only when it is reset, like a real follower without batches")           \
     X(el_hang, "the execution client answers nothing, and op-node cannot build or adopt blocks")                       \
+    X(el_delay_ms, "every answer of the execution client leaves that much later")                                      \
+    X(loop_waits, "op-node's event loop waits for L1: it imports nothing and its status stands, but it builds")        \
     X(build_invalid, "build blocks that other nodes' execution clients find invalid")                                  \
     X(refuse_invalid, "0: this node's execution client finds those blocks valid (1)")
 

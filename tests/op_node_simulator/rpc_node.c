@@ -82,6 +82,8 @@ static char *sync_status(const struct sim *s)
         return NULL;
     const struct block_ref *head =
         derivation_is_stuck(s->derivation) ? derivation_unsafe_head(s->derivation) : head_shown(s->head);
+    if (s->mis.value[SW_loop_waits])
+        head = &s->head_at_wait;
     const bool has_safe = head != NULL && !head_is_syncing(s->head) && derivation_knows_safe_head(s->derivation);
     const struct block_ref *safe = has_safe ? derivation_safe_head(s->derivation) : NULL;
     bool is_known = derivation_knows_heads(s->derivation);

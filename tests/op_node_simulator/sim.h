@@ -29,7 +29,8 @@ struct sim {
     struct l1 l1;
     struct l1 stuck_l1; /* what /l1 shows while l1_rpc_stuck is on */
     uint64_t stuck_l1_head;
-    uint64_t l1_lost_ms; /* wall clock: when no_l1 was switched on */
+    uint64_t l1_lost_ms;           /* wall clock: when no_l1 was switched on */
+    struct block_ref head_at_wait; /* what the status shows while loop_waits is on */
     struct head *head;
     struct derivation *derivation;
     struct sequencer *sequencer;

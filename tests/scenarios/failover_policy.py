@@ -47,19 +47,22 @@ def repeated_heavy_blocks(s):
     assert all(n.status()["progress_deadline_ms"] > 4000 for n in s.c.nodes)
 
 
-@scenario(block_time_ms=200, flags=LONGER_DEADLINE)
-def repaired_voter_after_a_vain_repair(s):
-    """No op-node builds, and the deadline has doubled. One follower is resumed in vain, and then the other's op-node is
-    restarted, which repairs it. Blocks follow within 15 s."""
-    s.wait_moving(5)
+@scenario()
+def repaired_voter_does_not_wait_for_the_backoff(s):
+    """No op-node builds, and all have tried. A follower's op-node is restarted, which repairs it. Blocks follow before
+    the backoff of 10 s has ended."""
+    s.wait_moving(15)
+    since_ms = wall_ms()
     s.switch_all(freeze_head=1)
-    cl.wait_for(lambda: any(n.status()["progress_deadline_ms"] > 4000 for n in s.c.nodes), 20, "two doublings", 0.2)
-    vain = s.others(s.c.wait_leader())[0]
-    vain.call("conductor_resume")
-    cl.wait_for(lambda: s.c.leader() is vain, 15, f"{vain.name} to get its attempt")
-    repaired = s.others(vain)[0]
+
+    def have_all_failed():
+        results = [m["record"]["failover"]["attempt"] for m in s.c.nodes[0].status()["servers"]]
+        return len(s.starts(since_ms)) >= 2 and set(results) == {"stalled"}
+
+    cl.wait_for(have_all_failed, 20, "every attempt to fail", 0.2)
+    repaired = s.others(s.c.wait_leader())[0]
     repaired.kill_child("op-node")
-    wait_acknowledged(s, 1, 15)
+    wait_acknowledged(s, 1, 6)
     assert s.c.wait_sequencer() is repaired
     s.switch_all(freeze_head=0)
 

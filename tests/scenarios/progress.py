@@ -16,7 +16,7 @@ SAFE_LAG = 25
 LIMIT = f"--sequencer.max-safe-lag={SAFE_LAG}"
 SOON_OLD = ["--healthcheck.unsafe-interval=3"]
 TRY_S = 12  # so long may a leader try whose old head does not get younger
-FIRST_BACKOFF_S = 5
+FIRST_BACKOFF_S = 10
 
 
 @scenario(block_time_ms=1000)
@@ -152,12 +152,12 @@ def leader_that_falls_behind(s):
 @pytest.mark.nightly
 @scenario(block_time_ms=1000)
 def all_stall(s):
-    """No op-node builds blocks for 45 s. Each node tries, and the backoff after each round doubles. Afterwards blocks
+    """No op-node builds blocks for 58 s. Each node tries, and the backoff grows with each round. Afterwards blocks
     come at once, and a failover is as fast as ever."""
     s.wait_moving(5)
     since_ms = wall_ms()
     s.switch_all(freeze_head=1)
-    time.sleep(45)
+    time.sleep(58)
     assert set(s.starts(since_ms)) == {n.name for n in s.c.nodes}, f"only these tried: {s.starts(since_ms)}"
     starts_ms = sorted(e["t"] for n in s.c.nodes for e in s.events(n, "sequencer_started") if e["t"] >= since_ms)
     terms_s = [(b - a) / 1000 for a, b in itertools.pairwise(starts_ms)]

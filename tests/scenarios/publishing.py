@@ -62,11 +62,8 @@ def restart_failed_signers(s, restart):
         s.switch(n, gossip_drop_out=100)
     started, restarts = time.monotonic(), 0
     while (lead := s.c.wait_sequencer(30)) is not healthy:
-        # Each failed voter leads once more after its first restart. If its followers notice the missing blocks just
-        # before the second restart, that is its first repair after a failed attempt, and earns it a third turn
-        # (docs/internals/rounds.md). That makes six. The order of the turns only biases an election, so one more can
-        # be needed.
-        assert restarts < 7, f"{healthy.name} has not led after seven restarts"
+        # Each failed voter leads once. The order of the turns only biases an election, so one more turn can be needed.
+        assert restarts < 3, f"{healthy.name} has not led after three restarts"
         restarts += 1
         time.sleep(max(0, started + 3 - time.monotonic()))
         restart(lead)
@@ -114,6 +111,19 @@ def all_signers_fail(s):
     with s.no_handover():
         s.quiet("the repaired node publishes", 15, 2500)
     wait_finding(s, "blocks_not_published", None)
+
+
+@pytest.mark.nightly
+@scenario(**{**OPTIONS, "sim": ["--sim=no_sync=1", "--sim=peers_connected=3"]})
+def first_leader_loses_its_peers_while_nobody_publishes(s):
+    """All signers fail, the first leader returns, and then it loses its peers. Leadership does not bounce."""
+    first, since_ms = s.c.wait_sequencer(), wall_ms()
+    s.switch_all(gossip_drop_out=100)
+    cl.wait_for(lambda: s.starts(since_ms)[2:] == [first.name], 60, "the first leader to return", 0.5)
+    term = first.status()["term"]
+    s.switch(first, peers_connected=0)
+    time.sleep(15)
+    assert s.c.wait_leader().status()["term"] - term <= 4
 
 
 @scenario(**{**OPTIONS, "flags": ["--healthcheck.min-peer-count=3"],

@@ -279,7 +279,11 @@ class Door:
         with contextlib.suppress(OSError):
             while True:
                 outer, _ = self.listener.accept()
-                inner = socket.create_connection(("127.0.0.1", self.target_port))
+                try:
+                    inner = socket.create_connection(("127.0.0.1", self.target_port))
+                except ConnectionRefusedError:  # The first health check can precede the client's start.
+                    outer.close()
+                    continue
                 self.sockets += [outer, inner]
                 for a, b in ((outer, inner), (inner, outer)):
                     threading.Thread(target=self.pass_on, args=(a, b), daemon=True).start()

@@ -30,13 +30,13 @@ struct assessment {
     struct rank_baseline baseline;
     /* The remaining fields are set only on a leader. */
     enum activity activity;
-    enum attempt_result first_sign; /* How this leader will fail if its next blocks are like the last one. */
-    enum attempt_result result;     /* How this leader is failing now, or ATTEMPT_NONE if it is not. */
-    struct wait fence_wait;         /* What the split-brain fence requires a sequencer start to wait for. */
-    uint64_t deadline_from_ns;      /* The time from which the two deadlines below are counted. */
-    uint64_t soft_deadline_ns; /* Without a block by then, the leader yields to a voter that can build immediately. */
-    uint64_t hard_deadline_ns; /* Without a block by then, the leader yields to any voter that might build one. */
-    uint64_t block_due_ns;     /* When the block being built is due, or 0 if the sequencer is not building one. */
+    bool may_be_unpublished;    /* The last block was not published, which is not enough for a result. */
+    enum attempt_result result; /* How this leader is failing now, or ATTEMPT_NONE if it is not. */
+    struct wait fence_wait;     /* What the split-brain fence requires a sequencer start to wait for. */
+    uint64_t deadline_from_ns;  /* The time from which the two deadlines below are counted. */
+    uint64_t soft_deadline_ns;  /* Without a block by then, the leader yields to a voter that can build immediately. */
+    uint64_t hard_deadline_ns;  /* Without a block by then, the leader yields to any voter that might build one. */
+    uint64_t block_due_ns;      /* When the block being built is due, or 0 if the sequencer is not building one. */
 };
 
 struct assessment assess(const struct situation *s);

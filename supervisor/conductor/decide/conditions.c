@@ -37,6 +37,7 @@ static const struct {
     ROW(REJECTS_BLOCK,      HEALTH,   REJECTS_BLOCK,      NONE,        true),
     ROW(STALE_HEAD,         HEALTH,   UNHEALTHY,          FULL,        false),
     ROW(EL_SYNCING,         HEALTH,   EL_SYNCING,         NONE,        false),
+    ROW(EL_SYNC_STALLS,     HEALTH,   EL_SYNCING,         MAYBE,       false),
     ROW(EL_AWAITS_REPLAY,   HEALTH,   EL_SYNCING,         FULL,        false),
     ROW(LAGGING,            HEALTH,   LAGGING,            MAYBE,       false),
     ROW(RESETTING,          HEALTH,   OK,                 MAYBE,       false),

@@ -37,6 +37,7 @@ enum condition {
     COND_REJECTS_BLOCK,
     COND_STALE_HEAD,
     COND_EL_SYNCING,
+    COND_EL_SYNC_STALLS, /* It syncs, but the chain stands, and a replay can bring the blocks that it lacks. */
     COND_EL_AWAITS_REPLAY,
     COND_LAGGING,
     COND_RESETTING,

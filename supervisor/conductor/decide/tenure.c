@@ -17,7 +17,6 @@ void tenure_begin_elected(struct tenure *t, uint64_t now_ns)
         t->term.failed_transfers = last.failed_transfers;
         /* A transfer can time out just before this node wins the election that its target has lost. Without the
          * backoff, it would choose the same target again before it knows which other voters it reaches. */
-        t->term.failed_transfer_ns = last.failed_transfer_ns;
         t->term.urgent_retry_ns = last.urgent_retry_ns;
         t->term.planned_retry_ns = last.planned_retry_ns;
     }
@@ -189,7 +188,6 @@ void tenure_note_failed_transfer(struct tenure *t, unsigned position, uint64_t n
     t->term.transfer_criteria = 0;
     if (t->term.failed_transfers < UINT8_MAX)
         t->term.failed_transfers++;
-    t->term.failed_transfer_ns = now_ns;
     const unsigned count = t->term.failed_transfers;
     t->term.urgent_retry_ns = now_ns + limit_backoff_ms(count, LIMIT_RETRY_MS, LIMIT_TRANSFER_MS) * MS_NS;
     /* Each failed transfer interrupts the sequencer, so a leader that still builds blocks retries less often. */

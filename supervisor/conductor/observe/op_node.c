@@ -1,6 +1,5 @@
 #include "supervisor/conductor/observe/op_node.h"
 
-#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 /* ---- sequencer state ---- */
@@ -93,6 +92,8 @@ static void compare_heads(struct op_node *n, const struct block_id *head, uint64
     changes->may_be_new = was_unreachable && !n->is_managed;
     changes->has_rewound = node_rewound;
     changes->el_has_rewound = el_rewound;
+    if (node_rewound || el_rewound || changes->may_be_new || !hash_is_known(h->unsafe_head.hash))
+        n->committed = (struct own_block){0};
     if (el_rewound)
         n->el_rewound_until_ns = now_ns + LIMIT_EL_REWIND_MS * MS_NS;
     else if (h->is_full_check && head != NULL && h->el_head.number >= head->number)
@@ -170,6 +171,7 @@ void op_node_on_process(struct op_node *n, bool is_up, uint32_t incarnation)
     n->is_checked = n->has_answered = false;
     n->last_head = n->last_el_head = (struct block_id){0};
     n->el_rewound_until_ns = n->follower_commit_ns = 0;
+    n->committed = (struct own_block){0};
     /* A new op-node does not sequence, but it counts as idle only after it has confirmed that. */
     op_node_observe_sequencer(n, is_up ? OBSERVED_NODE_UP : OBSERVED_NODE_DOWN);
 }
@@ -179,6 +181,9 @@ void op_node_on_result(struct op_node *n, const struct msg_node_result *result)
     /* Two results do not carry op-node's head: a stop returns only a hash, and NODE_BAD_HASH returns the bad block. */
     if (result->verb != NODE_CMD_STOP && result->rc != NODE_BAD_HASH && result->head.number != 0)
         n->health.unsafe_head = result->head;
+    /* op-node has rewound between two health checks, so the next start must export more blocks. */
+    if (result->rc == NODE_GAP)
+        n->committed = (struct own_block){0};
 }
 
 void op_node_on_healthd_down(struct op_node *n)

@@ -3,6 +3,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 #define OC_SUPERVISOR_CONDUCTOR_OBSERVE_OP_NODE_H
 
+#include "shared/base/min_max.h"
 #include "shared/clients/client_kinds.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/health_reason.h"
@@ -40,6 +41,10 @@ enum sequencer_observation sequencer_observation_of(uint32_t active);
 /* Converts the state into the `active` field of the supervisor's page. */
 enum node_tristate sequencer_state_as_tristate(enum sequencer_state state);
 
+struct own_block {
+    uint64_t number, timestamp;
+};
+
 struct op_node {
     bool is_managed;
     uint32_t incarnation;
@@ -65,6 +70,9 @@ struct op_node {
     uint64_t moved_ns;           /* When op-node's unsafe head last rose, or 0 if it never has. */
     uint64_t l1_timestamp;       /* The timestamp of the newest L1 head that op-node has reported. */
     struct block_time block_time;
+    /* The last block that op-node has committed, or all zero once it may have lost that block. The newest op-node keeps
+     * building while its derivation waits for L1, and its sync status shows an old head meanwhile. */
+    struct own_block committed;
 };
 
 /* The changes that one health report has shown. */
@@ -129,6 +137,15 @@ static inline bool op_node_needs_blocks(const struct op_node *n)
 static inline uint64_t op_node_usable_head(const struct op_node *n)
 {
     return op_node_needs_blocks(n) ? n->health.client.needs_from - 1 : n->health.unsafe_head.number;
+}
+
+/* Returns op_node_usable_head(), or a higher block if op-node's commits prove that it has that one. A commit proves
+ * only the parent, because op-node imports a block afterwards. The proof is of no use with a client that would start
+ * its sequencer on any head, because only its status can make a start safe. */
+static inline uint64_t op_node_proven_head(const struct op_node *n)
+{
+    const bool has_proof = op_node_has_quirk(n, QUIRK_CHECKS_START) && !op_node_needs_blocks(n);
+    return max_u64(op_node_usable_head(n), has_proof ? saturating_sub(n->committed.number, 1) : 0);
 }
 
 static inline bool op_node_fails(const struct op_node *n, enum health_reason check)

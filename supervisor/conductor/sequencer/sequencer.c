@@ -3,6 +3,8 @@
  * to the replay. */
 #include "supervisor/conductor/sequencer/sequencer_internal.h"
 
+#include "shared/base/min_max.h"
+
 struct sequencer_summary sequencer_summarize(const struct sequencer *q)
 {
     static const enum wait_reason steps[STEP_COUNT] = {
@@ -10,6 +12,8 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
         [STEP_LAST_BLOCK] = WAIT_BLOCK_END, [STEP_STOP_FIRST] = WAIT_TRANSFER, [STEP_TRANSFER] = WAIT_TRANSFER,
         [STEP_SUCCESSOR] = WAIT_TRANSFER,
     };
+    const bool is_restart =
+        q->facts->node.sequencer != SEQUENCER_RUNS && q->facts->progress.own_commit_ns < q->started_ns;
     return (struct sequencer_summary){
         .step = steps[q->step],
         .has_permit = q->permit.state == PERMIT_HELD,
@@ -21,7 +25,7 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
         .rejected_starts = q->start.rejections,
         .misses = gossip_count_misses(&q->gossip),
         .gossip = gossip_of_follower(&q->gossip, q->facts->progress.block_ns),
-        .start_retry_ns = q->start.not_before_ns,
+        .start_retry_ns = max_u64(q->start.not_before_ns, is_restart ? q->restart.not_before_ns : 0),
         .stop_retry_ns = q->stop.not_before_ns,
     };
 }
@@ -65,7 +69,7 @@ void sequencer_request_check(struct sequencer *q)
 void sequencer_on_leadership(struct sequencer *q, bool is_won)
 {
     operation_reset_logs(q);
-    q->start = q->stop = (struct retry){0};
+    q->start = q->stop = q->restart = (struct retry){0};
     q->is_ahead = q->is_closing_relay = false;
     permit_on_event(q, PERMIT_NEW_TERM, "");
     sequencer_on_event(q, is_won ? EVENT_NEW_TERM : EVENT_FORBIDDEN);
@@ -74,7 +78,7 @@ void sequencer_on_leadership(struct sequencer *q, bool is_won)
 void sequencer_on_resume(struct sequencer *q)
 {
     sequencer_request_check(q); /* An operator may have started or stopped the sequencer during the pause. */
-    q->start = (struct retry){0};
+    q->start = q->restart = (struct retry){0};
     q->stop.not_before_ns = 0;
 }
 
@@ -106,7 +110,7 @@ static void on_rewind(struct sequencer *q)
     (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
     replay_cancel(q);
     permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
-    q->start = (struct retry){0};
+    q->start = q->restart = (struct retry){0};
     if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_START_ON_OWN_HEAD)
         return;
     if (q->operation.verb == NODE_CMD_ACCEPT_RUNNING)

@@ -96,6 +96,10 @@ struct sequencer {
     enum sequencer_step step;
     struct operation operation;
     struct retry start, stop;
+    /* The starts in this term that no committed block has followed. They back off like failed ones, because a sequencer
+     * whose blocks consensus rejects is stopped at once. */
+    struct retry restart;
+    uint64_t started_ns;
     bool has_ever_started;
     bool is_ahead;         /* The last start failed because op-node was above the consensus head. */
     bool is_closing_relay; /* Consensus has been asked to close the flashblocks relay after the current block. */

@@ -21,6 +21,10 @@ void start_request_export(struct sequencer *q)
         body.above_number = missing_blocks_above(q, head->number, q->start.failures);
     else if (op_node_is_reached(&f->node))
         body.above_number = is_forked ? saturating_sub(node->number, 1) : node->number;
+    /* A status that lags by more blocks than one export holds would otherwise allow nothing but replays. */
+    if (q->operation.verb == NODE_CMD_TAKEOVER && f->position.kind == POSITION_ON_CHAIN &&
+        op_node_proven_head(&f->node) > node->number)
+        body.above_number = min_u64(op_node_proven_head(&f->node), saturating_sub(head->number, 1));
     /* A rejected commit can show that op-node has abandoned committed blocks, from permit.first_missing on. The export
      * must include those blocks, even if op-node's last known head is above them. */
     if (q->permit.state == PERMIT_RESTORING)
@@ -117,6 +121,19 @@ static void note_start(struct sequencer *q, const struct msg_node_result *res)
              LOG_HASH("hash", res->head.hash), LOG_U("posted", res->posted_count), LOG_U("took_us", res->duration_us));
 }
 
+/* Sets when the next start may follow if this one leads to no commit. One restart is often all that op-node needs, so
+ * the first does not wait. */
+static void back_off_restart(struct sequencer *q)
+{
+    if (q->facts->progress.own_commit_ns > q->started_ns)
+        q->restart = (struct retry){0};
+    if (q->restart.failures > 0)
+        q->restart.not_before_ns =
+            sequencer_after(q, limit_backoff_ms(q->restart.failures, LIMIT_RESTART_FIRST_MS, LIMIT_RESTART_MAX_MS));
+    q->restart.failures++;
+    q->started_ns = q->facts->now_ns;
+}
+
 static bool has_succeeded(const struct sequencer *q, const struct msg_node_result *res)
 {
     switch (res->rc) {
@@ -160,6 +177,8 @@ void start_on_result(struct sequencer *q, const struct step_result *r)
         operation_handle(q, EVENT_FAILED, r);
         return;
     }
+    if (q->operation.verb != NODE_CMD_ACCEPT_RUNNING && !q->operation.is_partial)
+        back_off_restart(q);
     if (q->operation.verb == NODE_CMD_START_ON_OWN_HEAD) {
         operation_report(q, OUTCOME_OWN_HEAD, res);
     } else if (q->operation.is_partial) {

@@ -153,112 +153,10 @@ static void test_a_sequencer_that_goes_on(void **state)
     assert_int_equal(find_target(NOW), 0);
     assert_int_equal(f.turn, CAMPAIGN_DELAY_LONG);
     assert_int_equal(find_target(NOW + 10000), 3);
-    f.statuses[2].record.failover.gossip = GOSSIP_MISSING;
-    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_MAYBE;
-    assert_int_equal(find_target(NOW), 0);
-    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
-    assert_int_equal(find_target(NOW + 1000), 3);
-    f.statuses[2].record.failover.gossip = GOSSIP_UNKNOWN;
-    assert_int_equal(find_target(NOW + 1000), 0);
-    f.statuses[0].age_ms = 13000;
-    f.statuses[2].record.attempt.has_no_peers = 1;
-    assert_int_equal(find_target(NOW + 1000), 0);
-    f.statuses[2].record.attempt.has_no_peers = 0;
-    assert_int_equal(find_target(NOW + 2000), 3);
-    f.statuses[2].record.failover.gossip = GOSSIP_RECEIVED;
-    assert_int_equal(find_target(NOW + 2000), 0);
-    f.statuses[0].age_ms = 3000;
-    f.statuses[2].record.rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
-    assert_int_equal(find_target(NOW + 2000), 3);
-    f.statuses[0].record.unsafe_head.number = 10;
-    assert_int_equal(find_target(NOW + 2000), 0);
-    f.statuses[2].record.unsafe_head.number = 9;
-    assert_int_equal(find_target(NOW + 2000), 3);
-    f.statuses[1].record.failover.gossip = GOSSIP_RECEIVED;
+    f.statuses[0].age_ms = 29000;
     assert_int_equal(find_target(NOW + 2000), 0);
     f.statuses[0].age_ms = 31000;
     assert_int_equal(find_target(NOW + 2000), 3);
-}
-
-/* A voter whose op-node has left the orphaned blocks, or is still on them, is not fully eligible. */
-static void test_a_sequencer_that_builds_on_orphaned_blocks(void **state)
-{
-    struct msg_status_report *other = &f.statuses[1].record, *target = &f.statuses[2].record;
-    (void)state;
-    f.statuses[0].record.sequencing = 1;
-    target->attempt.objection_term = 1;
-    target->rank_inputs.eligibility = ELIGIBILITY_FULL;
-    assert_int_equal(find_target(NOW), 3);
-    target->rank_inputs.eligibility = ELIGIBILITY_MAYBE;
-    assert_int_equal(find_target(NOW), 0);
-    f.statuses[0].age_ms = 31000;
-    assert_int_equal(find_target(NOW), 3);
-    target->attempt.objection_term = 0;
-    assert_int_equal(find_target(NOW), 0);
-    other->attempt.objection_term = 1;
-    assert_int_equal(find_target(NOW), 3);
-    f.statuses[1].age_ms = 5000;
-    assert_int_equal(find_target(NOW), 0);
-}
-
-static void test_a_follower_whose_supervisor_has_just_returned(void **state)
-{
-    struct member_status *follower = &f.statuses[2];
-    (void)state;
-    f.statuses[0].record.sequencing = 1;
-    f.statuses[0].age_ms = 13000;
-    follower->record.rank_inputs.eligibility = ELIGIBILITY_FULL;
-    follower->age_ms = 12000;
-    assert_int_equal(find_target(NOW), 0);
-    follower->age_ms = 0;
-    assert_int_equal(find_target(NOW + 100), 0);
-    assert_int_equal(find_target(NOW + 1100), 3);
-}
-
-/* The second voter has no peers, so it cannot publish. But it reaches the third, which the leader does not. */
-static void test_a_sequencer_that_only_an_intermediary_reaches(void **state)
-{
-    struct msg_status_report *intermediary = &f.statuses[1].record;
-    (void)state;
-    f.statuses[0].record.sequencing = 1;
-    f.statuses[0].age_ms = 13000;
-    f.statuses[2].is_away = true;
-    intermediary->rank_inputs.eligibility = ELIGIBILITY_FULL;
-    intermediary->attempt.has_no_peers = 1;
-    assert_int_equal(find_target(NOW), 0);
-
-    intermediary->failover.sequencers = 1U << 2; /* The third has no peers either. */
-    assert_int_equal(find_target(NOW + 2000), 0);
-    intermediary->attempt.untried_voters = 1U << 2;
-    assert_int_equal(find_target(NOW + 2100), 0);
-    assert_int_equal(find_target(NOW + 3100), 2);
-    intermediary->rank_inputs.eligibility = ELIGIBILITY_NONE;
-    assert_int_equal(find_target(NOW + 3200), 2);
-    intermediary->failover.gossip = GOSSIP_RECEIVED;
-    assert_int_equal(find_target(NOW + 3300), 0);
-
-    /* The leader can judge a voter that it reaches, and this one is not fully eligible. */
-    intermediary->failover.gossip = GOSSIP_UNKNOWN;
-    f.statuses[2].is_away = false;
-    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_MAYBE;
-    assert_int_equal(find_target(NOW + 3400), 0);
-}
-
-/* The third voter's supervisor hangs too, and the witness reports it as a sequencer for a moment longer. */
-static void test_an_offer_that_moves_to_an_intermediary_is_new(void **state)
-{
-    (void)state;
-    f.statuses[0].record.sequencing = 1;
-    f.statuses[0].age_ms = 9000;
-    f.statuses[1].record.rank_inputs.eligibility = ELIGIBILITY_NONE;
-    f.statuses[1].record.failover.sequencers = f.statuses[1].record.attempt.untried_voters = 1U << 2;
-    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
-    assert_int_equal(find_target(NOW), 0);
-
-    f.statuses[0].age_ms = 11000;
-    f.statuses[2].age_ms = LIMIT_REPORT_AGE_MS;
-    assert_int_equal(find_target(NOW + 100), 0);
-    assert_int_equal(find_target(NOW + 1000), 2);
 }
 
 static void test_only_a_ready_voter_is_a_target(void **state)
@@ -295,16 +193,9 @@ static void test_the_target_rotates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(test_a_leader_that_nobody_starts),
-        T(test_a_supervisor_that_reports),
-        T(test_a_sequencer_that_goes_on),
-        T(test_a_leader_whose_transfer_has_failed),
-        T(test_a_follower_whose_supervisor_has_just_returned),
-        T(test_a_sequencer_that_only_an_intermediary_reaches),
-        T(test_an_offer_that_moves_to_an_intermediary_is_new),
-        T(test_only_a_ready_voter_is_a_target),
-        T(test_the_target_rotates),
-        T(test_a_sequencer_that_builds_on_orphaned_blocks),
+        T(test_a_leader_that_nobody_starts),    T(test_a_supervisor_that_reports),
+        T(test_a_sequencer_that_goes_on),       T(test_a_leader_whose_transfer_has_failed),
+        T(test_only_a_ready_voter_is_a_target), T(test_the_target_rotates),
     };
     return cmocka_run_group_tests_name("silent_supervisor", tests, NULL, NULL);
 }

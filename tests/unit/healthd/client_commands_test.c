@@ -275,7 +275,7 @@ static void expect_large(struct bench *b, enum node_rc rc)
     assert_int_equal(last(b)->large.number, 102);
     assert_true(last(b)->large_bytes > 0);
     assert_int_equal(fake_node_head(b->node).number, 101);
-    assert_int_equal(fake_node_calls(b->node, FAKE_START), 0);
+    assert_false(fake_node_is_active(b->node));
 }
 
 static void test_without_the_engine_api_the_block_is_named(void **state)
@@ -336,6 +336,16 @@ static void test_only_a_valid_block_becomes_the_head(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void test_a_start_that_is_refused_below_the_head_leads_to_a_replay(void **state)
+{
+    struct bench *b = *state;
+    move(el, 102);
+    b->kind = CLIENT_BASE;
+    fake_node_set_mode(b->node, FAKE_START, FAKE_NO_REASON, NULL);
+    assert_int_equal(command(b, NODE_CMD_TAKEOVER, 102), NODE_REFUSED);
+    assert_int_equal(fake_node_head(b->node).number, 102);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -357,6 +367,7 @@ int main(void)
         T(test_the_engine_api_imports_a_block_and_a_reset_shows_it),
         T(test_no_reset_where_it_harms_or_a_restart_is_at_hand),
         T(test_only_a_valid_block_becomes_the_head),
+        T(test_a_start_that_is_refused_below_the_head_leads_to_a_replay),
     };
     curl_global_init(CURL_GLOBAL_DEFAULT);
     int failed = cmocka_run_group_tests_name("client commands", tests, NULL, NULL);

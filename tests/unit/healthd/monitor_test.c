@@ -1,4 +1,4 @@
-/* Which health checks make admin calls to base-consensus. */
+/* Which health checks make admin calls to base-consensus, and when the execution client counts as silent. */
 #include "fake_node.h"
 
 #include "healthd/checks/monitor.h"
@@ -55,10 +55,45 @@ static void test_a_status_precedes_the_admin_calls_after_a_lost_connection(void 
     fake_node_free(node);
 }
 
+/* Returns the longest silence of the execution client that the monitor reports within `for_ms`. */
+static uint64_t watch_silence_ms(struct monitor *m, uint64_t for_ms)
+{
+    uint64_t longest_ms = 0;
+    for (const uint64_t end_ns = clock_mono_ns() + for_ms * MS_NS; clock_mono_ns() < end_ns; test_loop_step(5)) {
+        (void)monitor_tick(m, clock_mono_ns());
+        const uint64_t since_ns = monitor_page(m)->last.el_silent_since_ns;
+        if (since_ns != 0)
+            longest_ms = max_u64(longest_ms, (clock_mono_ns() - since_ns) / MS_NS);
+    }
+    return longest_ms;
+}
+
+static void test_a_slow_answer_ends_a_silence(void **state)
+{
+    struct config_healthd config = {.node_kind = CLIENT_OP_NODE, .interval_ms = 60000, .unsafe_interval_ms = 60000};
+    struct fake_node *node = fake_node_new(100);
+    struct outbound *http = test_outbound_new(NULL);
+    (void)state;
+    fake_node_url(node, config.node_rpc, sizeof config.node_rpc);
+    fake_node_url(node, config.execution_rpc, sizeof config.execution_rpc);
+    fake_node_set_active(node, true);
+    struct monitor *m = monitor_new(http, &config, clock_mono_ns(), on_health, NULL);
+    run_until_full_check(m);
+
+    fake_node_set_delay(node, FAKE_EL_NUMBER, 1200);
+    assert_in_range(watch_silence_ms(m, 3500), 0, 3000);
+    fake_node_set_mode(node, FAKE_EL_NUMBER, FAKE_HANGS, NULL);
+    assert_in_range(watch_silence_ms(m, 4000), 2500, 8000);
+    monitor_free(m);
+    test_outbound_free(http);
+    fake_node_free(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_status_precedes_the_admin_calls_after_a_lost_connection),
+        cmocka_unit_test(test_a_slow_answer_ends_a_silence),
     };
     log_set_level(LOG_LEVEL_COUNT);
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)

@@ -258,12 +258,13 @@ static void test_hanging_and_broken_answers(void **state)
     };
     struct bench *b = *state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct block_id head = fake_block(100);
+        const uint64_t next = 101 + 10 * i; /* op-node may still import a block of the previous case. */
+        struct block_id head = fake_block(next - 1);
         fake_node_set_head(b->node, &head);
         fake_node_set_active(b->node, false);
         fake_node_set_mode(b->node, cases[i].method, cases[i].mode, NULL);
         uint64_t timeout_ms = cases[i].want == NODE_TIMEOUT ? 700 : 20000;
-        enum node_rc rc = adopt(b, NODE_CMD_TAKEOVER, 101, 101, 101, timeout_ms);
+        enum node_rc rc = adopt(b, NODE_CMD_TAKEOVER, next, next, next, timeout_ms);
         if (rc != cases[i].want)
             fail_msg("case %zu: got %d, want %d (%s)", i, rc, cases[i].want, last(b)->text);
         fake_node_set_mode(b->node, cases[i].method, FAKE_NORMAL, NULL);

@@ -58,7 +58,17 @@ enum { FIRST = 96, HEAD = 100 };
 #define FORK 1000
 #define LATEST REPLAY_LATEST_BLOCK
 
-enum option { ASKED = 1, ENGINE = 2, NEEDS = 4, BACK = 8, STARTS = 16, RUNS = 32, NEW_CHAIN = 64, GIVEN = 128 };
+enum option {
+    ASKED = 1,
+    ENGINE = 2,
+    NEEDS = 4,
+    BACK = 8,
+    STARTS = 16,
+    RUNS = 32,
+    NEW_CHAIN = 64,
+    GIVEN = 128,
+    REFUSED = 256
+};
 
 struct row {
     const char *what;
@@ -113,6 +123,7 @@ static void check_rows(enum client_kind kind, const struct row *rows, size_t cou
                                               .latest = name(r->latest),
                                               .lower = name(r->lower)},
                                        .has_engine = (r->options & ENGINE) != 0,
+                                       .is_start_refused = (r->options & REFUSED) != 0,
                                        .has_imported = (r->options & GIVEN) != 0,
                                        .too_large = r->too_large};
         struct replay_step s;
@@ -128,7 +139,7 @@ static void check_rows(enum client_kind kind, const struct row *rows, size_t cou
 static void a_client_that_only_goes_forwards(void **state)
 {
     static const struct row rows[] = {
-        {"behind: no look is needed", 97, 0, 0, 0, STARTS, REPLAY_POST, 98},
+        {"behind, and so is its client", 97, 97, 0, 0, STARTS, REPLAY_POST, 98},
         {"just below the records", 95, 0, 0, 0, 0, REPLAY_POST, 96},
         {"too far behind", 94, 0, 0, 0, 0, REPLAY_FAIL, NODE_GAP},
         {"on a fork", FORK + 97, 0, 0, 0, 0, REPLAY_FAIL, NODE_MISMATCH},
@@ -232,6 +243,24 @@ static void a_block_that_is_too_large(void **state)
         check_rows(kind, rows, sizeof rows / sizeof rows[0]);
 }
 
+static void a_status_that_lags_allows_a_start_only_if_the_client_checks_its_head(void **state)
+{
+    static const struct row checking[] = {
+        {"one look before a replay", 97, 0, 0, 0, STARTS, REPLAY_QUERY_EL, LATEST},
+        {"its client has the head", 97, 100, 0, 0, STARTS, REPLAY_AT_HEAD, 0},
+        {"the status is below the records", 20, 100, 0, 0, STARTS, REPLAY_AT_HEAD, 0},
+        {"its client has another head", 97, FORK + 100, 0, 0, STARTS, REPLAY_POST, 98},
+        {"it has really rewound", 97, 100, 0, 0, STARTS | REFUSED, REPLAY_POST, 98},
+        {"no start would check the head", 97, 100, 0, 0, RUNS, REPLAY_POST, 98},
+        {"a follower", 97, 100, 0, 0, 0, REPLAY_POST, 98},
+    };
+    static const struct row others[] = {{"its client has the head", 97, 100, 0, 0, STARTS, REPLAY_POST, 98}};
+    (void)state;
+    check_rows(CLIENT_OP_NODE, checking, sizeof checking / sizeof checking[0]);
+    check_rows(CLIENT_UNKNOWN, others, 1);
+    check_rows(CLIENT_KONA, others, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +269,7 @@ int main(void)
         cmocka_unit_test(a_client_that_only_goes_forwards),
         cmocka_unit_test(a_client_that_accepts_any_block),
         cmocka_unit_test(a_block_that_is_too_large),
+        cmocka_unit_test(a_status_that_lags_allows_a_start_only_if_the_client_checks_its_head),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,14 +24,14 @@ static void lead(enum attempt_result result, uint64_t conditions)
 {
     facts.cluster.leadership = LEADERSHIP_HERE;
     facts.cluster.led_term++;
-    attempt_update(&attempt, &facts, &(struct assessment){.result = result, .conditions = conditions}, true);
+    attempt_update(&attempt, &facts, &(struct assessment){.result = result, .conditions = conditions});
 }
 
 static enum attempt_result follow(uint64_t for_ns, enum eligibility health)
 {
     facts.cluster.leadership = LEADERSHIP_ELSEWHERE;
     facts.now_ns += for_ns;
-    attempt_update(&attempt, &facts, &(struct assessment){.health.eligibility = health}, true);
+    attempt_update(&attempt, &facts, &(struct assessment){.health.eligibility = health});
     return attempt_result_of(&attempt, &facts);
 }
 
@@ -42,84 +42,6 @@ static void a_result_lasts_exactly_as_long_as_its_round(void **state)
     assert_int_equal(follow(9000 * S, ELIGIBILITY_FULL), ATTEMPT_STALLED);
     facts.round.number++;
     assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    assert_false(attempt.is_repaired);
-}
-
-static void a_flapping_check_does_not_renew_the_priority(void **state)
-{
-    (void)state;
-    attempt_note_repair(&attempt);
-    (void)follow(0, ELIGIBILITY_MAYBE);
-    (void)follow(60 * S, ELIGIBILITY_MAYBE);
-    (void)follow(0, ELIGIBILITY_FULL);
-    attempt_note_repair(&attempt);
-    (void)follow(14 * S, ELIGIBILITY_FULL);
-    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_FIRST);
-    attempt_note_repair(&attempt);
-    (void)follow(2 * S, ELIGIBILITY_FULL);
-    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_EARLIER);
-    lead(ATTEMPT_STALLED, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_REPEATED);
-}
-
-static void a_repair_before_a_timely_block_was_not_in_vain(void **state)
-{
-    (void)state;
-    lead(ATTEMPT_STALLED, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    attempt_note_timely_block(&attempt);
-    lead(ATTEMPT_SLOW, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    assert_int_equal(attempt_repair_of(&attempt, facts.now_ns), VISIBLE_REPAIR_FIRST);
-}
-
-static void repairs_in_vain_back_off_until_an_attempt_helps(void **state)
-{
-    static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
-    (void)state;
-    lead(ATTEMPT_STALLED, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    for (size_t i = 0; i < sizeof backoffs_s / sizeof backoffs_s[0]; i++) {
-        assert_true(attempt.is_repaired);
-        lead(ATTEMPT_STALLED, 0);
-        attempt_note_repair(&attempt);
-        assert_int_equal(follow(backoffs_s[i] * S - 1, ELIGIBILITY_FULL), ATTEMPT_STALLED);
-        assert_int_equal(follow(1, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    }
-    lead(ATTEMPT_STALLED, 0);
-    attempt_note_helped(&attempt, false);
-    lead(ATTEMPT_STALLED, 0);
-    attempt_note_repair(&attempt);
-    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
-}
-
-static void that_backoff_starts_at_5_s_whatever_the_result(void **state)
-{
-    for (enum attempt_result result = ATTEMPT_SLOW; result < ATTEMPT_RESULT_COUNT; result++) {
-        (void)setup(state);
-        lead(result, 0);
-        attempt_note_repair(&attempt);
-        assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
-        lead(result, 0);
-        attempt_note_repair(&attempt);
-        assert_int_equal(follow(4 * S, ELIGIBILITY_FULL), result);
-        assert_int_equal(follow(S, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    }
-}
-
-static void an_operator_does_not_wait_for_that_backoff(void **state)
-{
-    (void)state;
-    lead(ATTEMPT_SLOW, 0);
-    attempt_note_operator_repair(&attempt);
-    lead(ATTEMPT_SLOW, 0);
-    attempt_note_operator_repair(&attempt);
-    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
 }
 
 static void a_repair_just_before_the_deadline_still_earns_an_attempt(void **state)
@@ -129,7 +51,6 @@ static void a_repair_just_before_the_deadline_still_earns_an_attempt(void **stat
     lead(ATTEMPT_NONE, 0);
     lead(ATTEMPT_STALLED, 0);
     assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
-    assert_true(attempt.is_repaired);
 }
 
 static void the_end_of_a_reset_is_a_repair(void **state)
@@ -210,14 +131,34 @@ static void only_new_blocks_disprove_that_a_leader_has_published_nothing(void **
     (void)state;
     facts.cluster.leadership = LEADERSHIP_HERE;
     facts.gossip.is_last_block_missed = true;
-    attempt_update(&attempt, &facts, &(struct assessment){.result = ATTEMPT_UNPUBLISHED, .gossip = GOSSIP_RECEIVED},
-                   true);
-    attempt_update(&attempt, &facts, &(struct assessment){.gossip = GOSSIP_RECEIVED}, true);
+    attempt_update(&attempt, &facts, &(struct assessment){.result = ATTEMPT_UNPUBLISHED, .gossip = GOSSIP_RECEIVED});
+    attempt_update(&attempt, &facts, &(struct assessment){.gossip = GOSSIP_RECEIVED});
     assert_true(attempt.has_published_nothing);
 
     facts.gossip.is_last_block_missed = false;
-    attempt_update(&attempt, &facts, &(struct assessment){.gossip = GOSSIP_RECEIVED}, true);
+    attempt_update(&attempt, &facts, &(struct assessment){.gossip = GOSSIP_RECEIVED});
     assert_false(attempt.has_published_nothing);
+}
+
+static void a_restarted_conductor_counts_as_having_just_led(void **state)
+{
+    (void)state;
+    facts.cluster.last = (struct msg_leadership){.term = 9, .leader_id = "b"};
+    assert_int_equal(follow(0, ELIGIBILITY_FULL), ATTEMPT_NONE);
+    facts.cluster.last.term++;
+    (void)follow(S, ELIGIBILITY_FULL);
+    assert_int_equal(attempt.term, 9);
+    attempt_note_helped(&attempt);
+    (void)follow(S, ELIGIBILITY_FULL);
+    assert_int_equal(attempt.term, 0);
+}
+
+static void a_turn_without_a_result_is_still_a_turn(void **state)
+{
+    (void)state;
+    lead(ATTEMPT_NONE, 0);
+    attempt_note_abandoned(&attempt, &facts, ATTEMPT_NONE);
+    assert_int_equal(attempt.term, 1);
 }
 
 #define T(name) cmocka_unit_test_setup(name, setup)
@@ -226,11 +167,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(a_result_lasts_exactly_as_long_as_its_round),
-        T(a_flapping_check_does_not_renew_the_priority),
-        T(a_repair_before_a_timely_block_was_not_in_vain),
-        T(repairs_in_vain_back_off_until_an_attempt_helps),
-        T(that_backoff_starts_at_5_s_whatever_the_result),
-        T(an_operator_does_not_wait_for_that_backoff),
         T(a_repair_just_before_the_deadline_still_earns_an_attempt),
         T(the_end_of_a_reset_is_a_repair),
         T(so_is_the_import_of_the_missing_blocks),
@@ -239,6 +175,8 @@ int main(void)
         T(rejected_starts_are_known_until_a_repair),
         T(a_leader_that_returns_keeps_the_term_of_its_attempt),
         T(only_new_blocks_disprove_that_a_leader_has_published_nothing),
+        T(a_restarted_conductor_counts_as_having_just_led),
+        T(a_turn_without_a_result_is_still_a_turn),
     };
     return cmocka_run_group_tests_name("attempt", tests, NULL, NULL);
 }

@@ -253,6 +253,26 @@ static void test_ahead_beside_a_ready_voter(void **state)
 
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)
 
+static void test_restarts_without_a_commit_back_off(void **state)
+{
+    static const uint64_t waits_ms[] = {0, 500, 1000, 2000, 4000, 5000, 5000};
+    (void)state;
+    f->opts.min_deadline_ms = 60000;
+    for (size_t i = 0; i < sizeof waits_ms / sizeof waits_ms[0]; i++) {
+        uint64_t ms = 0;
+        for (fake_heads(f, 10, 10, NODE_NO); fake_count(f, MSG_EXPORT) == 0; ms += 250)
+            stay(250, 10, NODE_NO);
+        assert_int_equal(ms, waits_ms[i]);
+        fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+        const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+        fake_node_result(f, &start, NODE_OK, NODE_YES);
+    }
+    f->consensus.commits_total++;
+    build_blocks(1, 250);
+    fake_heads(f, 11, 11, NODE_NO);
+    (void)fake_take(f, MSG_EXPORT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -270,6 +290,7 @@ int main(void)
         TL(test_an_outdated_report_of_a_conflict),
         TL(test_ahead_without_another_voter),
         TL(test_ahead_beside_a_ready_voter),
+        TL(test_restarts_without_a_commit_back_off),
     };
     return cmocka_run_group_tests_name("head", tests, NULL, NULL);
 }

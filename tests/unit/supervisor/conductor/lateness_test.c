@@ -345,9 +345,7 @@ static void test_who_campaigns_later(void **state)
     };
     (void)state;
     struct page_server *c = fake_add_server(f, "c", READY_OK);
-    /* The start of the cluster counts as an outage until a follower has received blocks. */
-    f->consensus.servers[0].report.failover.gossip = GOSSIP_RECEIVED;
-    build_blocks(1, 1000);
+    c->report.attempt = (struct attempt_report){.eligibility = ELIGIBILITY_FULL, .term = 1}; /* It is as recent. */
     fake_leadership(f, 2, false, "b");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         f->more.failing = rows[i].own;

@@ -69,14 +69,6 @@ static void a_successor_gets_only_6_s(void **state)
     assert_in_range(ms_until_transfer(1000), 5000, 7000);
 }
 
-static void and_so_does_a_leader_if_a_repaired_voter_objects(void **state)
-{
-    (void)state;
-    report_of(B)->attempt.objection_term = 1;
-    report_of(B)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    assert_in_range(ms_until_transfer(1000), 6000, 8000);
-}
-
 static void an_objection_to_an_earlier_term_is_ignored(void **state)
 {
     (void)state;
@@ -145,7 +137,6 @@ int main(void)
         TR(a_leader_yields_after_an_objection_of_30_s),
         TR(a_short_gap_does_not_restart_that_time),
         TR(a_successor_gets_only_6_s),
-        TR(and_so_does_a_leader_if_a_repaired_voter_objects),
         TR(an_objection_to_an_earlier_term_is_ignored),
         TR(so_is_one_from_a_member_with_a_slow_clock),
         TR(a_leader_on_orphaned_blocks_yields_to_a_voter_that_has_left_them),

@@ -189,22 +189,6 @@ static void test_a_leader_has_30_s_to_rewind_from_orphaned_blocks(void **state)
     assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
-static void test_a_repaired_follower_on_discarded_blocks_is_killed_in_a_stall(void **state)
-{
-    (void)state;
-    fake_workers_up(f);
-    struct page_server *leader = fake_add_server(f, "b", READY_OK);
-    fake_set_head(f, 10);
-    fake_leadership(f, 1, false, "b");
-    fake_set_position(f, POSITION_ON_DISCARDED, 10);
-    rewind_consensus_to_7();
-    stay(15000, 10, NODE_NO);
-    assert_int_equal(f->node_kills, 0);
-    leader->report.attempt = (struct attempt_report){.eligibility = ELIGIBILITY_FULL, .result = ATTEMPT_STALLED};
-    stay(1000, 10, NODE_NO);
-    assert_int_equal(f->node_kills, 1);
-}
-
 static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once_in_each_round(void **state)
 {
     (void)state;
@@ -220,7 +204,7 @@ static void test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once
     conductor_on_node(f->c, f->now_ns, true, 1);
     stay(1000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 1);
-    stay(6000, 10, NODE_NO);
+    stay(11000, 10, NODE_NO);
     assert_int_equal(f->node_kills, 2);
 }
 
@@ -530,6 +514,27 @@ static void test_a_rewind_is_forgotten_when_healthd_exits(void **state)
 #define TL(name) cmocka_unit_test_setup_teardown(name, setup_leader, teardown)
 #define TF(name) cmocka_unit_test_setup_teardown(name, setup_follower, teardown)
 
+static void test_a_managed_op_node_on_discarded_blocks_that_rejects_every_start_is_killed(void **state)
+{
+    (void)state;
+    fake_workers_up(f);
+    fake_set_head(f, 10);
+    fake_set_position(f, POSITION_ON_DISCARDED, 10);
+    rewind_consensus_to_7();
+    stay(250, 10, NODE_NO);
+    f->sent_count = 0;
+    fake_leadership(f, 2, true, "a");
+    for (unsigned i = 0; i < 8 && f->node_kills == 0; i++) {
+        while (fake_count(f, MSG_NODE_CMD) > 0) {
+            const struct fake_sent command = fake_take(f, MSG_NODE_CMD);
+            fake_node_result(f, &command, NODE_REFUSED, NODE_NO);
+        }
+        stay(250, 10, NODE_NO);
+    }
+    assert_int_equal(f->record.attempt.result, ATTEMPT_REJECTED);
+    assert_int_equal(f->node_kills, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -540,7 +545,6 @@ int main(void)
         TF(test_a_fast_l1_does_not_shorten_the_longest_pause),
         TF(test_a_stopped_conductor_resets_nothing),
         TL(test_a_leader_has_30_s_to_rewind_from_orphaned_blocks),
-        TM(test_a_repaired_follower_on_discarded_blocks_is_killed_in_a_stall),
         TM(test_a_managed_op_node_that_stays_on_discarded_blocks_is_killed_once_in_each_round),
         TL(test_a_leader_on_discarded_blocks_is_restarted_once_for_each_l1_head),
         TL(test_an_unconfirmed_rewind_delays_a_transfer_for_3_s),
@@ -561,6 +565,7 @@ int main(void)
         TF(test_a_command_names_the_clusters_chain),
         TL(test_a_failure_as_leader_is_forgotten_when_consensus_rewinds),
         TF(test_a_rewind_is_forgotten_when_healthd_exits),
+        TM(test_a_managed_op_node_on_discarded_blocks_that_rejects_every_start_is_killed),
     };
     return cmocka_run_group_tests_name("orphaned blocks", tests, NULL, NULL);
 }

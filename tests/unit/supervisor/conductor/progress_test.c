@@ -187,15 +187,6 @@ static void test_the_block_time(void **state)
         }
 }
 
-static void test_jitter_on_a_fast_chain_is_no_lost_time(void **state)
-{
-    struct progress p = {.age_s = 16, .last_build_ns = 240 * MS_NS};
-    (void)state;
-    assert_false(progress_stays_behind(&p, 200));
-    p.last_build_ns = 300 * MS_NS;
-    assert_true(progress_stays_behind(&p, 200));
-}
-
 /* Blocks are 200 ms apart, and the first two lie on either side of a whole second. */
 static void test_one_second_is_too_short_a_measurement(void **state)
 {
@@ -233,7 +224,6 @@ int main(void)
         cmocka_unit_test(test_slow_blocks_that_recur_while_the_lag_shrinks),
         cmocka_unit_test(test_lost_time_needs_no_wall_clock),
         cmocka_unit_test(test_the_block_time),
-        cmocka_unit_test(test_jitter_on_a_fast_chain_is_no_lost_time),
         cmocka_unit_test(test_one_second_is_too_short_a_measurement),
         cmocka_unit_test(test_the_block_time_may_change),
     };

@@ -389,6 +389,7 @@ static void too_old_but_as_good_as_any(void **state)
     f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     struct page_server *c = fake_add_server(f, "c", READY_UNHEALTHY);
     c->report.rank_inputs = (struct rank_inputs){.eligibility = ELIGIBILITY_FULL, .is_behind = 1};
+    c->report.attempt = (struct attempt_report){.eligibility = ELIGIBILITY_FULL, .term = f->record.attempt.term};
     check_after(0, 7);
     assert_int_equal(f->record.reason, READY_UNHEALTHY);
     assert_int_equal(f->record.rank_inputs.eligibility, ELIGIBILITY_FULL);

@@ -28,7 +28,7 @@ static void the_last_voter_leads_for_the_backoff_and_the_oldest_attempt_goes_nex
     report_attempt(C, ATTEMPT_STALLED, 1);
     report_of(B)->priority = 9;
     report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 2};
-    assert_in_range(ms_until_transfer(0), 4 * LATE_MS + 5000, 4 * LATE_MS + 5500);
+    assert_in_range(ms_until_transfer(0), 4 * LATE_MS + 10000, 4 * LATE_MS + 10500);
     const struct fake_sent transfer = stop_for_transfer();
     assert_string_equal(transfer.body.transfer.target_id, "c");
     fake_transfer_result(f, transfer.request_id, 0);
@@ -51,7 +51,6 @@ static void a_lesser_fault_does_not_cost_a_voter_its_turn(void **state)
     (void)state;
     report_attempt(B, ATTEMPT_NONE, 2);
     report_attempt(C, ATTEMPT_NONE, 1);
-    report_of(B)->attempt.repair = VISIBLE_REPAIR_REPEATED;
     report_of(C)->rank_inputs.failing = HEALTH_BIT(HEALTH_BOOST_UNHEALTHY);
     (void)ms_until_transfer(0);
     expect_target("c");
@@ -71,46 +70,22 @@ static void nor_the_attempt_that_it_was_chosen_for(void **state)
     (void)fake_take(f, MSG_EXPORT);
 }
 
-static void the_backoff_doubles_up_to_five_minutes(void **state)
+static void the_backoff_of_a_stall_grows_by_10_s_up_to_five_minutes(void **state)
 {
-    static const uint64_t backoffs_s[] = {5, 10, 20, 40, 80, 160, 300, 300};
     (void)state;
     report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
     stay(LATE_MS, 16, NODE_YES);
-    for (size_t i = 0; i < sizeof backoffs_s / sizeof backoffs_s[0]; i++) {
+    for (uint64_t round = 1; round <= 31; round++) {
+        const uint64_t backoff_ms = round <= 30 ? round * 10000 : 300000;
         const uint64_t number = f->record.attempt.round.number;
         uint64_t ms = 0;
         for (; f->record.attempt.round.number == number; ms += 250)
             stay(250, 16, NODE_YES);
-        assert_in_range(ms, backoffs_s[i] * 1000 - 250, backoffs_s[i] * 1000 + 500);
+        assert_in_range(ms, backoff_ms - 250, backoff_ms + 500);
     }
     build_blocks(5, 1000);
     assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
     assert_int_equal(f->record.attempt.round.last_backoff_ms, 0);
-}
-
-static void a_repaired_voter_does_not_wait_for_a_long_deadline(void **state)
-{
-    (void)state;
-    report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 5};
-    stay(10000, 16, NODE_YES);
-    assert_int_equal(f->page.progress_deadline_ms, 30000);
-    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    assert_in_range(ms_until_transfer(0), 6000, 6500);
-    expect_target("c");
-}
-
-static void an_election_does_not_restart_its_wait(void **state)
-{
-    (void)state;
-    report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 5};
-    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    stay(3000, 16, NODE_YES);
-    f->consensus.servers[C].is_absent = 1;
-    stay(250, 16, NODE_YES);
-    f->consensus.servers[C].is_absent = 0;
-    assert_in_range(ms_until_transfer(0), 2500, 3250);
-    expect_target("c");
 }
 
 static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
@@ -132,110 +107,6 @@ static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
     assert_true(again.body.transfer.steps_down);
 }
 
-static void a_repair_goes_first_only_while_it_is_recent(void **state)
-{
-    (void)state;
-    fake_leadership(f, 2, false, "b");
-    fake_admin(f, 7, ADMIN_RESUME, "");
-    stay(500, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
-    stay(13500, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_FIRST);
-    stay(2000, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_EARLIER);
-}
-
-static void but_it_stays_before_the_voters_without_one(void **state)
-{
-    (void)state;
-    report_attempt(B, ATTEMPT_NONE, 1);
-    report_attempt(C, ATTEMPT_NONE, 2);
-    report_of(C)->attempt.repair = VISIBLE_REPAIR_EARLIER;
-    (void)ms_until_transfer(0);
-    expect_target("c");
-}
-
-static void a_restarted_conductor_learns_that_it_has_had_its_turn(void **state)
-{
-    (void)state;
-    fake_leadership(f, 2, false, "b");
-    report_of(B)->attempt.round = (struct round_id){f->record.attempt.round.number + 1, 40000, 1U << A};
-    stay(79000, 16, NODE_NO);
-    assert_int_equal(f->record.reason, READY_HELD_DOWN);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
-    stay(2000, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
-}
-
-static void the_end_of_the_first_round_forgets_such_turns(void **state)
-{
-    (void)state;
-    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
-    for (unsigned round = 0; round < 2; round++) {
-        const uint64_t number = f->record.attempt.round.number;
-        report_of(B)->attempt.round = (struct round_id){number, f->record.attempt.round.last_backoff_ms, 1U << B};
-        while (f->record.attempt.round.number == number)
-            stay(250, 16, NODE_YES);
-        assert_int_equal(f->record.attempt.round.repaired_leaders, round == 0 ? 0 : 1U << B);
-    }
-}
-
-static void a_repaired_leader_has_its_turn_before_any_round(void **state)
-{
-    (void)state;
-    follow_b();
-    f->more.failing = HEALTH_BIT(HEALTH_PEERS);
-    stay(7000, f->consensus.head.number, NODE_NO);
-    f->more.failing = 0;
-    stay(2000, f->consensus.head.number, NODE_NO);
-    assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
-    lead_again();
-    build_blocks(1, 1000);
-    assert_int_equal(f->record.attempt.round.repaired_leaders, 1U << A);
-    report_gossip(A, GOSSIP_RECEIVED);
-    build_blocks(5, 1000);
-    assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
-}
-
-static void a_voter_that_has_had_its_turn_campaigns_later(void **state)
-{
-    (void)state;
-    fake_leadership(f, 2, false, "b");
-    report_of(B)->attempt.round = (struct round_id){f->record.attempt.round.number + 1, 0, 1U << A};
-    stay(500, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.result, ATTEMPT_NONE);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_REPEATED);
-    assert_true(f->record.campaigns_later);
-    report_attempt(C, ATTEMPT_NONE, 2);
-    stay(250, 16, NODE_NO);
-    assert_false(f->record.campaigns_later);
-}
-
-static void a_change_of_the_membership_begins_a_new_round_if_positions_matter(void **state)
-{
-    (void)state;
-    fake_leadership(f, 2, false, "b");
-    const uint64_t number = f->record.attempt.round.number + 1;
-    report_of(B)->attempt.round = (struct round_id){number, 40000, 1U << B};
-    stay(1000, 16, NODE_NO);
-    assert_int_equal(f->record.attempt.round.repaired_leaders, 1U << B);
-    for (unsigned i = 0; i < 2; i++) {
-        f->consensus.membership_version++;
-        stay(1000, 16, NODE_NO);
-        assert_int_equal(f->record.attempt.round.number, number + 1);
-        assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
-    }
-}
-
-static void until_then_it_is_no_target(void **state)
-{
-    (void)state;
-    report_attempt(C, ATTEMPT_STALLED, 1);
-    report_of(C)->attempt.round.repaired_leaders = 1U << B;
-    assert_in_range(ms_until_transfer(0), LATE_MS + 5000, LATE_MS + 5500);
-    expect_target("b"); /* It had to wait for the second round. */
-}
-
 static void no_attempt_fails_while_the_conductor_is_paused(void **state)
 {
     (void)state;
@@ -246,25 +117,6 @@ static void no_attempt_fails_while_the_conductor_is_paused(void **state)
     assert_int_equal(f->record.attempt.round.number, number);
 }
 
-static void a_repair_during_a_halt_does_not_shorten_the_next_deadline(void **state)
-{
-    struct msg_leadership m = {.state = RAFT_ROLE_LEADER,
-                               .leader_ready = 1,
-                               .term = 1,
-                               .head_valid = 1,
-                               .head = f->consensus.head,
-                               .leader_id = "a",
-                               .halt_drain.halt = HALT_ORDERED};
-    (void)state;
-    report_of(B)->failover.deadline = (struct deadline_state){.slow_ms = 9000, .slow_number = 16};
-    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    fake_deliver(f, MSG_LEADERSHIP, &m);
-    stay(20000, 16, NODE_NO);
-    m.halt_drain.halt = HALT_NONE;
-    fake_deliver(f, MSG_LEADERSHIP, &m);
-    assert_in_range(ms_until_transfer(0), 6000, 6500);
-}
-
 /* The leader runs a release without rounds, so nobody else would end this one. */
 static void a_hold_down_ends_without_the_leader(void **state)
 {
@@ -273,7 +125,7 @@ static void a_hold_down_ends_without_the_leader(void **state)
     (void)ms_until_transfer(0);
     fake_transfer_result(f, stop_for_transfer().request_id, 0);
     fake_leadership(f, 2, false, "b");
-    stay(4500, 16, NODE_NO);
+    stay(9500, 16, NODE_NO);
     assert_int_equal(f->record.reason, READY_HELD_DOWN);
     stay(1000, 16, NODE_NO);
     assert_int_equal(f->record.reason, READY_OK);
@@ -306,35 +158,6 @@ static void in_a_long_stall_that_begins_a_round(void **state)
     fake_leadership(f, 4, false, "b");
     stay(250, 16, NODE_NO);
     assert_int_equal(f->record.attempt.result, ATTEMPT_STALLED);
-}
-
-static void attempts_of_five_minutes_in_all_end_a_round(void **state)
-{
-    (void)state;
-    (void)ms_until_transfer(0);
-    fake_transfer_result(f, stop_for_transfer().request_id, 0);
-    for (uint64_t term = 2; term <= 6; term++) {
-        fake_leadership(f, term, false, "");
-        stay(250, 16, NODE_NO);
-        fake_leadership(f, term, false, term % 2 == 0 ? "b" : "c");
-        stay(59000, 16, NODE_NO);
-    }
-    assert_int_equal(f->record.reason, READY_HELD_DOWN);
-    stay(6000, 16, NODE_NO);
-    assert_int_equal(f->record.reason, READY_OK);
-}
-
-static void attempts_that_repairs_earn_end_it_within_a_minute(void **state)
-{
-    (void)state;
-    (void)ms_until_transfer(0);
-    fake_transfer_result(f, stop_for_transfer().request_id, 0);
-    report_of(B)->attempt.repair = VISIBLE_REPAIR_REPEATED;
-    fake_leadership(f, 2, false, "b");
-    stay(54000, 16, NODE_NO);
-    assert_int_equal(f->record.reason, READY_HELD_DOWN);
-    stay(2000, 16, NODE_NO);
-    assert_int_equal(f->record.reason, READY_OK);
 }
 
 static void a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches(void **state)
@@ -394,28 +217,17 @@ static void nor_does_a_target_that_has_had_its_attempt(void **state)
     expect_target("c");
 }
 
-static void if_that_voter_is_repaired_it_goes_first(void **state)
-{
-    (void)state;
-    struct page_server *d = fake_add_server(f, "d", READY_OK);
-    d->contact_age_ms = UINT64_MAX;
-    report_of(C)->attempt.eligibility = report_of(C)->rank_inputs.eligibility = ELIGIBILITY_NONE;
-    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
-    (void)ms_until_transfer(0);
-    expect_target("c");
-}
-
 static void add_voter_behind_two_intermediaries(void)
 {
     struct page_server *d = fake_add_server(f, "d", READY_OK);
     d->contact_age_ms = UINT64_MAX;
     for (unsigned i = B; i <= C; i++) {
         report_of(i)->attempt.eligibility = report_of(i)->rank_inputs.eligibility = ELIGIBILITY_NONE;
-        report_of(i)->failover.sequencers = report_of(i)->attempt.repaired_voters = 1U << 3;
+        report_of(i)->failover.sequencers = report_of(i)->attempt.untried_voters = 1U << 3;
     }
 }
 
-/* "b" hears the repaired "d", but its own messages do not reach it, so it has passed leadership back. */
+/* "b" hears "d", but its own messages do not reach it, so it has passed leadership back. */
 static void intermediaries_take_turns(void **state)
 {
     (void)state;
@@ -445,19 +257,20 @@ static void unless_the_transfer_to_the_intermediary_has_failed(void **state)
     (void)state;
     struct page_server *d = fake_add_server(f, "d", READY_OK);
     d->contact_age_ms = UINT64_MAX;
+    report_attempt(B, ATTEMPT_SLOW, 1);
     report_of(C)->attempt.eligibility = report_of(C)->rank_inputs.eligibility = ELIGIBILITY_NONE;
-    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.untried_voters = 1U << 3;
     (void)ms_until_transfer(0);
     const struct fake_sent transfer = stop_for_transfer();
     assert_string_equal(transfer.body.transfer.target_id, "c");
     /* Nobody is a target until the backoff before another indirect transfer has passed. */
-    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 0;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.untried_voters = 0;
     report_of(B)->paused = 1;
     fake_publish(f);
     fake_transfer_result(f, transfer.request_id, OC_EDEADLINE);
     stay(6000, 16, NODE_NO);
     report_of(B)->paused = 0;
-    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    report_of(C)->failover.sequencers = report_of(C)->attempt.untried_voters = 1U << 3;
     stay(1000, 16, NODE_NO);
     assert_string_equal(fake_take(f, MSG_TRANSFER).body.transfer.target_id, "b");
 }
@@ -527,6 +340,54 @@ static void a_stopped_leader_repeats_its_transfer(void **state)
     assert_in_range(ms_until_transfer(1000), 0, 15000);
 }
 
+static void attempts_beyond_60_s_count_towards_the_backoff(void **state)
+{
+    (void)state;
+    (void)ms_until_transfer(0);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    fake_leadership(f, 2, false, "b");
+    stay(69000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_HELD_DOWN);
+    stay(2000, 16, NODE_NO);
+    assert_int_equal(f->record.reason, READY_OK);
+}
+
+static void the_doubling_ends_at_the_longest_deadline_whatever_the_size_of_the_cluster(void **state)
+{
+    (void)state;
+    (void)fake_add_server(f, "d", READY_OK);
+    (void)fake_add_server(f, "e", READY_OK);
+    report_of(B)->failover.deadline = (struct deadline_state){.head = fake_block(16), .timeouts = 5};
+    assert_in_range(ms_until_transfer(0), 30000, 30250);
+    assert_int_equal(f->page.progress_deadline_ms, 30000);
+}
+
+static void the_backoff_of_rejected_starts_does_not_grow(void **state)
+{
+    (void)state;
+    (void)ms_until_transfer(0);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    fake_leadership(f, 2, false, "b");
+    report_attempt(B, ATTEMPT_REJECTED, 2);
+    const uint64_t number = f->record.attempt.round.number;
+    stay(10500, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.round.number, number + 1);
+    assert_int_equal(f->record.attempt.round.last_backoff_ms, 0);
+}
+
+/* Release 0.4.0 would otherwise never transfer to this node again. */
+static void an_entry_in_the_repaired_leaders_of_release_0_4_0_is_confirmed(void **state)
+{
+    (void)state;
+    follow_b();
+    report_of(B)->attempt.round.repaired_leaders = 1U << A | 1U << C;
+    stay(250, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.round.repaired_leaders, 1U << A);
+    report_of(B)->attempt.round.repaired_leaders = 0;
+    stay(250, 16, NODE_NO);
+    assert_int_equal(f->record.attempt.round.repaired_leaders, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,30 +396,16 @@ int main(void)
         TR(a_new_cluster_tries_only_the_voters_with_the_highest_head),
         TR(a_lesser_fault_does_not_cost_a_voter_its_turn),
         TR(nor_the_attempt_that_it_was_chosen_for),
-        TR(the_backoff_doubles_up_to_five_minutes),
-        TR(a_repaired_voter_does_not_wait_for_a_long_deadline),
-        TR(an_election_does_not_restart_its_wait),
+        TR(the_backoff_of_a_stall_grows_by_10_s_up_to_five_minutes),
         TR(a_failed_transfer_does_not_hide_the_only_untried_voter),
-        TR(a_repair_goes_first_only_while_it_is_recent),
-        TR(but_it_stays_before_the_voters_without_one),
-        TR(a_restarted_conductor_learns_that_it_has_had_its_turn),
-        TR(the_end_of_the_first_round_forgets_such_turns),
-        TR(a_repaired_leader_has_its_turn_before_any_round),
-        TR(a_voter_that_has_had_its_turn_campaigns_later),
-        TR(a_change_of_the_membership_begins_a_new_round_if_positions_matter),
-        TR(until_then_it_is_no_target),
         TR(no_attempt_fails_while_the_conductor_is_paused),
-        TR(a_repair_during_a_halt_does_not_shorten_the_next_deadline),
         TR(a_hold_down_ends_without_the_leader),
         TR(a_leader_that_gives_up_without_starting_has_had_its_attempt),
         TR(in_a_long_stall_that_begins_a_round),
-        TR(attempts_of_five_minutes_in_all_end_a_round),
-        TR(attempts_that_repairs_earn_end_it_within_a_minute),
         TR(a_leader_at_the_safe_lag_yields_to_a_voter_that_only_another_reaches),
         TR(so_does_one_that_derives_lost_blocks),
         TR(a_target_that_fails_does_not_hide_such_a_voter),
         TR(nor_does_a_target_that_has_had_its_attempt),
-        TR(if_that_voter_is_repaired_it_goes_first),
         TR(intermediaries_take_turns),
         TR(even_if_the_first_is_never_elected),
         TR(unless_the_transfer_to_the_intermediary_has_failed),
@@ -567,6 +414,10 @@ int main(void)
         TR(a_leader_that_never_commits_its_first_entry_has_had_its_attempt),
         TR(a_faulty_member_cannot_end_the_rounds),
         TR(a_stopped_leader_repeats_its_transfer),
+        TR(attempts_beyond_60_s_count_towards_the_backoff),
+        TR(the_doubling_ends_at_the_longest_deadline_whatever_the_size_of_the_cluster),
+        TR(the_backoff_of_rejected_starts_does_not_grow),
+        TR(an_entry_in_the_repaired_leaders_of_release_0_4_0_is_confirmed),
     };
     return cmocka_run_group_tests_name("round", tests, NULL, NULL);
 }

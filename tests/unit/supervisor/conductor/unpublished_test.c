@@ -25,14 +25,14 @@ static void the_first_leader_returns_if_nobody_publishes(void **state)
     expect_target("c");
 }
 
-static void a_repaired_voter_without_peers_is_not_worth_an_indirect_transfer(void **state)
+static void a_voter_without_peers_is_not_worth_an_indirect_transfer(void **state)
 {
     (void)state;
     struct page_server *d = fake_add_server(f, "d", READY_OK);
     d->contact_age_ms = UINT64_MAX;
     report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
     report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
-    report_of(C)->failover.sequencers = report_of(C)->attempt.repaired_voters = 1U << 3;
+    report_of(C)->failover.sequencers = 1U << 3;
     miss_gossip();
     build_blocks(10, 1000);
     assert_false(is_transferring());
@@ -49,72 +49,6 @@ static void the_first_leader_stays_for_30_s(void **state)
     miss_gossip();
     assert_in_range(ms_until_transfer(1000), 30000, 32000);
     expect_target("b");
-}
-
-/* The attempt of "a" fails, and then that of "b", which takes 50 s. Returns how long "a" waits for the next round. */
-static uint64_t ms_until_round_after_long_attempt(void)
-{
-    miss_gossip();
-    (void)ms_until_transfer(1000);
-    if (f->page.wait_reason == WAIT_BLOCK_END)
-        end_block();
-    fake_transfer_result(f, stop_for_transfer().request_id, 0);
-    fake_leadership(f, 2, false, "b");
-    stay(50000, f->consensus.head.number, NODE_NO);
-    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
-    report_of(C)->failover.gossip_term = 2;
-
-    const uint64_t number = f->record.attempt.round.number;
-    uint64_t ms = 0;
-    for (; ms < NEVER_MS && f->record.attempt.round.number == number; ms += 250)
-        stay(250, f->consensus.head.number, NODE_NO);
-    return ms;
-}
-
-static void a_follower_shortens_that_backoff_after_long_attempts(void **state)
-{
-    (void)state;
-    report_attempt(C, ATTEMPT_UNPUBLISHED, 0);
-    assert_in_range(ms_until_round_after_long_attempt(), 9000, 14000);
-}
-
-static void but_not_if_its_own_attempt_failed_late_in_the_round(void **state)
-{
-    (void)state;
-    report_attempt(C, ATTEMPT_UNPUBLISHED, 0);
-    build_blocks(20, 1000);
-    assert_in_range(ms_until_round_after_long_attempt(), 29000, 31000);
-}
-
-static void the_leader_itself_does_not_shorten_it(void **state)
-{
-    (void)state;
-    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
-    report_attempt(C, ATTEMPT_UNPUBLISHED, 3);
-    build_blocks(50, 1000);
-    miss_gossip();
-    assert_in_range(ms_until_transfer(1000), 30000, 32000);
-}
-
-static void a_repaired_voter_does_not_wait_for_five_missed_blocks(void **state)
-{
-    (void)state;
-    report_gossip(B, GOSSIP_UNKNOWN);
-    report_of(B)->attempt.misses = 2;
-    build_blocks(20, 1000);
-    assert_false(is_transferring());
-    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    assert_in_range(ms_until_transfer(1000), 6000, 8000);
-    expect_target("c");
-}
-
-static void but_a_single_replay_proves_nothing(void **state)
-{
-    (void)state;
-    report_gossip(B, GOSSIP_UNKNOWN);
-    report_of(B)->attempt.misses = 1;
-    report_of(C)->attempt.repair = VISIBLE_REPAIR_FIRST;
-    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
 }
 
 static void five_blocks_do_not_help_until_one_is_received(void **state)
@@ -204,29 +138,6 @@ static void the_l1_of_another_chain_does_not_make_a_clock_look_slow(void **state
     assert_false(status_report_has_slow_clock(&f->record));
 }
 
-static void in_the_second_round_a_first_block_has_twice_the_deadline(void **state)
-{
-    (void)state;
-    follow_b();
-    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
-    report_of(B)->attempt.round.number++;
-    report_of(B)->attempt.round.last_backoff_ms = 30000;
-    lead_again();
-    assert_in_range(ms_until_transfer(0), 2 * LATE_MS, 2 * LATE_MS + 250);
-}
-
-static void from_the_third_round_a_slow_first_block_may_finish(void **state)
-{
-    (void)state;
-    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
-    report_of(B)->attempt.round.number++;
-    report_of(B)->attempt.round.last_backoff_ms = 60000;
-    f->consensus.term = 3;
-    fake_publish(f);
-    fake_leadership(f, 3, true, "a");
-    assert_in_range(ms_until_transfer(0), 30000, 31000);
-}
-
 static void the_alert_lasts_through_the_attempts_of_later_rounds(void **state)
 {
     (void)state;
@@ -248,28 +159,6 @@ static void one_follower_gets_one_trial_until_it_is_repaired(void **state)
     assert_int_equal(ms_until_transfer(1000), NEVER_MS);
     report_attempt(B, ATTEMPT_NONE, 2);
     assert_int_equal(ms_until_transfer(1000), 1000);
-}
-
-static void its_fresh_safe_head_is_no_repair_but_lets_the_round_end(void **state)
-{
-    (void)state;
-    f->consensus.commits_total++;
-    build_blocks(1, 1000);
-    miss_gossip();
-    (void)ms_until_transfer(1000);
-    follow_b();
-    f->consensus.servers[C].report_age_ms = UINT64_MAX;
-    report_attempt(B, ATTEMPT_UNPUBLISHED, 0);
-    const uint64_t round = f->record.attempt.round.number;
-    f->more.failing = HEALTH_BIT(HEALTH_SAFE_LAG);
-    for (unsigned second = 0; second < 60; second++)
-        stay(1000, f->consensus.head.number, NODE_NO);
-    assert_int_equal(f->record.attempt.round.number, round);
-
-    f->more.failing = 0;
-    stay(1000, f->consensus.head.number, NODE_NO);
-    assert_int_equal(f->record.attempt.round.number, round + 1);
-    assert_int_equal(f->record.attempt.repair, VISIBLE_REPAIR_NONE);
 }
 
 static void a_voter_without_peers_is_never_tried(void **state)
@@ -303,7 +192,6 @@ static void it_waits_to_see_whether_a_restarted_voter_becomes_its_peer(void **st
     report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
     build_blocks(5, 1000);
     report_of(B)->attempt.eligibility = ELIGIBILITY_FULL;
-    report_of(B)->attempt.repair = VISIBLE_REPAIR_FIRST;
     assert_in_range(ms_until_transfer(1000), 2000, 3000);
     expect_target("b");
 }
@@ -381,17 +269,60 @@ static void a_head_that_op_node_had_before_confirms_nothing(void **state)
     assert_int_equal(f->record.failover.gossip, GOSSIP_RECEIVED);
 }
 
+/* The followers may be wrong, and each round then interrupts a leader whose blocks reach the users. */
+static void the_backoff_grows_by_10_s_with_each_round(void **state)
+{
+    (void)state;
+    report_of(B)->attempt.eligibility = report_of(C)->attempt.eligibility = ELIGIBILITY_NONE;
+    miss_gossip();
+    f->consensus.commits_total++;
+    report_of(A)->failover.gossip = GOSSIP_MISSING;
+    build_blocks(1, 1000);
+    for (uint64_t backoff_s = 30; backoff_s <= 60; backoff_s += 10) {
+        const uint64_t number = f->record.attempt.round.number;
+        uint64_t seconds = 0;
+        for (; f->record.attempt.round.number == number; seconds++)
+            build_blocks(1, 1000);
+        assert_in_range(seconds, backoff_s - 1, backoff_s + 1);
+    }
+}
+
+static void a_single_replay_proves_nothing_against_a_later_attempt(void **state)
+{
+    (void)state;
+    follow_b();
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    lead_again();
+    report_gossip(B, GOSSIP_UNKNOWN);
+    report_of(B)->attempt.misses = 1;
+    assert_int_equal(ms_until_transfer(1000), NEVER_MS);
+}
+
+/* Leadership would otherwise pass between the two as fast as they can be elected. */
+static void a_leader_that_returns_does_not_hand_back_to_a_voter_without_peers(void **state)
+{
+    (void)state;
+    f->consensus.commits_total++;
+    build_blocks(1, 1000);
+    miss_gossip();
+    (void)ms_until_transfer(1000);
+    fake_transfer_result(f, stop_for_transfer().request_id, 0);
+    fake_leadership(f, 2, false, "b");
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 0);
+    report_attempt(C, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.has_no_peers = 1;
+    stay(250, f->consensus.head.number, NODE_NO);
+    fake_leadership(f, 3, true, "a");
+    fake_expect_none(f, MSG_TRANSFER);
+    (void)fake_take(f, MSG_EXPORT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TR(the_first_leader_returns_if_nobody_publishes),
-        TR(a_repaired_voter_without_peers_is_not_worth_an_indirect_transfer),
+        TR(a_voter_without_peers_is_not_worth_an_indirect_transfer),
         TR(the_first_leader_stays_for_30_s),
-        TR(a_follower_shortens_that_backoff_after_long_attempts),
-        TR(but_not_if_its_own_attempt_failed_late_in_the_round),
-        TR(the_leader_itself_does_not_shorten_it),
-        TR(a_repaired_voter_does_not_wait_for_five_missed_blocks),
-        TR(but_a_single_replay_proves_nothing),
         TR(five_blocks_do_not_help_until_one_is_received),
         TR(unless_no_follower_could_receive_them),
         TR(nor_after_a_stall_until_a_follower_has_one),
@@ -399,11 +330,8 @@ int main(void)
         TR(later_attempts_have_6_s_to_publish),
         TR(a_follower_with_a_slow_clock_can_clear_the_leader_but_not_accuse_it),
         TR(the_l1_of_another_chain_does_not_make_a_clock_look_slow),
-        TR(in_the_second_round_a_first_block_has_twice_the_deadline),
-        TR(from_the_third_round_a_slow_first_block_may_finish),
         TR(the_alert_lasts_through_the_attempts_of_later_rounds),
         TR(one_follower_gets_one_trial_until_it_is_repaired),
-        TR(its_fresh_safe_head_is_no_repair_but_lets_the_round_end),
         TR(a_voter_without_peers_is_never_tried),
         TR(a_leader_without_peers_has_failed_unless_all_have_none),
         TR(it_waits_to_see_whether_a_restarted_voter_becomes_its_peer),
@@ -413,6 +341,9 @@ int main(void)
         TR(nor_does_one_that_does_not_know_it),
         TR(followers_with_too_few_peers_still_count),
         TR(a_head_that_op_node_had_before_confirms_nothing),
+        TR(the_backoff_grows_by_10_s_with_each_round),
+        TR(a_single_replay_proves_nothing_against_a_later_attempt),
+        TR(a_leader_that_returns_does_not_hand_back_to_a_voter_without_peers),
     };
     return cmocka_run_group_tests_name("unpublished", tests, NULL, NULL);
 }

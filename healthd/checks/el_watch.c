@@ -1,0 +1,39 @@
+#include "healthd/checks/el_watch.h"
+
+#include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
+
+/* A silence counts from the last answer, so it can be overestimated by this much. */
+#define INTERVAL_NS (250 * MS_NS)
+#define TIMEOUT_MS 30000
+
+static void on_answer(void *ctx, const struct rpc_answer *a)
+{
+    struct el_watch *w = ctx;
+    w->call = NULL;
+    if (a->rc != NODE_TIMEOUT)
+        w->since_ns = clock_mono_ns();
+    if (a->http_status != 0)
+        w->answer_ns = w->since_ns;
+}
+
+uint64_t el_watch_tick(struct el_watch *w, bool is_on, uint64_t now_ns)
+{
+    if (!is_on) {
+        rpc_cancel(w->call);
+        *w = (struct el_watch){.outbound = w->outbound, .config = w->config};
+        return UINT64_MAX;
+    }
+    if (w->since_ns == 0)
+        w->since_ns = now_ns;
+    if (w->call == NULL && now_ns >= w->asked_ns + INTERVAL_NS) {
+        w->asked_ns = now_ns;
+        w->call = rpc_start(w->outbound, w->config->execution_rpc, "eth_blockNumber", "[]", TIMEOUT_MS, on_answer, w);
+    }
+    return w->call == NULL ? w->asked_ns + INTERVAL_NS : UINT64_MAX;
+}
+
+uint64_t el_watch_silent_since_ns(const struct el_watch *w, uint64_t now_ns)
+{
+    return now_ns > w->since_ns + 2 * INTERVAL_NS ? w->since_ns : 0;
+}
