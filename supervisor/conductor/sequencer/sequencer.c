@@ -12,8 +12,7 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
         [STEP_LAST_BLOCK] = WAIT_BLOCK_END, [STEP_STOP_FIRST] = WAIT_TRANSFER, [STEP_TRANSFER] = WAIT_TRANSFER,
         [STEP_SUCCESSOR] = WAIT_TRANSFER,
     };
-    const bool is_restart =
-        q->facts->node.sequencer != SEQUENCER_RUNS && q->facts->progress.own_commit_ns < q->started_ns;
+    const bool is_restart = q->facts->node.sequencer != SEQUENCER_RUNS && q->facts->progress.block_ns < q->started_ns;
     return (struct sequencer_summary){
         .step = steps[q->step],
         .has_permit = q->permit.state == PERMIT_HELD,
@@ -69,7 +68,8 @@ void sequencer_request_check(struct sequencer *q)
 void sequencer_on_leadership(struct sequencer *q, bool is_won)
 {
     operation_reset_logs(q);
-    q->start = q->stop = q->restart = (struct retry){0};
+    q->start = q->stop = (struct retry){0};
+    q->restart.not_before_ns = 0;
     q->is_ahead = q->is_closing_relay = false;
     permit_on_event(q, PERMIT_NEW_TERM, "");
     sequencer_on_event(q, is_won ? EVENT_NEW_TERM : EVENT_FORBIDDEN);

@@ -96,8 +96,8 @@ struct sequencer {
     enum sequencer_step step;
     struct operation operation;
     struct retry start, stop;
-    /* The starts in this term that no committed block has followed. They back off like failed ones, because a sequencer
-     * whose blocks consensus rejects is stopped at once. */
+    /* The starts since the last committed block. They back off like failed ones, because a sequencer whose blocks
+     * consensus rejects is stopped at once. Only the first start of a term never waits. */
     struct retry restart;
     uint64_t started_ns;
     bool has_ever_started;

@@ -125,7 +125,7 @@ static void note_start(struct sequencer *q, const struct msg_node_result *res)
  * the first does not wait. */
 static void back_off_restart(struct sequencer *q)
 {
-    if (q->facts->progress.own_commit_ns > q->started_ns)
+    if (q->facts->progress.block_ns > q->started_ns)
         q->restart = (struct retry){0};
     if (q->restart.failures > 0)
         q->restart.not_before_ns =

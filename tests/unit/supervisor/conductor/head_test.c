@@ -267,7 +267,6 @@ static void test_restarts_without_a_commit_back_off(void **state)
         const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
         fake_node_result(f, &start, NODE_OK, NODE_YES);
     }
-    f->consensus.commits_total++;
     build_blocks(1, 250);
     fake_heads(f, 11, 11, NODE_NO);
     (void)fake_take(f, MSG_EXPORT);
