@@ -1,5 +1,5 @@
 """The limits of each run. A function takes the block time and each side's records, and yields (holds, text)."""
-import math
+import itertools
 
 from comparison import figures
 from comparison.kinds import KINDS, SINGLE_NODE
@@ -11,6 +11,7 @@ THROUGHPUT_SHARE = 0.95
 PUBLISH_MAX_S = 15
 PENDING_MIN = 5
 FIRST_BACKOFF_S = 30
+BACKOFF_GROWTH_S = 10
 
 
 def failover_cost_s(block_time):
@@ -88,8 +89,9 @@ def empty_blocks(block_time, ours):
 def all_signers(block_time, ours):
     record, = ours
     leaders = [n for _, n in record["leader_changes"]]
-    # Backoffs of 30 s and 60 s leave room for at most three rounds in two minutes.
-    rounds = 1 + int(math.log2(1 + record["end"] / FIRST_BACKOFF_S))
+    # The backoffs of 30, 40 and 50 s leave room for at most three rounds in two minutes.
+    backoffs = itertools.accumulate(itertools.count(FIRST_BACKOFF_S, BACKOFF_GROWTH_S))
+    rounds = 1 + len(list(itertools.takewhile(lambda end: end < record["end"], backoffs)))
     for n in SEQUENCERS:
         yield 1 <= leaders.count(n) <= rounds, f"new terms of seq-{n} as leader: {leaders.count(n)}, from 1 to {rounds}"
     yield has_finding(record, "blocks_not_published")
