@@ -317,6 +317,28 @@ static void a_leader_that_returns_does_not_hand_back_to_a_voter_without_peers(vo
     (void)fake_take(f, MSG_EXPORT);
 }
 
+static uint64_t ms_for_first_block(uint32_t last_backoff_ms)
+{
+    follow_b();
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    report_of(B)->attempt.round.number++;
+    report_of(B)->attempt.round.last_backoff_ms = last_backoff_ms;
+    lead_again();
+    return ms_until_transfer(0);
+}
+
+static void in_the_first_round_a_first_block_has_the_usual_deadline(void **state)
+{
+    (void)state;
+    assert_in_range(ms_for_first_block(0), LATE_MS, LATE_MS + 250);
+}
+
+static void in_later_rounds_it_has_the_longest_one(void **state)
+{
+    (void)state;
+    assert_in_range(ms_for_first_block(30000), 30000, 30250);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -344,6 +366,8 @@ int main(void)
         TR(the_backoff_grows_by_10_s_with_each_round),
         TR(a_single_replay_proves_nothing_against_a_later_attempt),
         TR(a_leader_that_returns_does_not_hand_back_to_a_voter_without_peers),
+        TR(in_the_first_round_a_first_block_has_the_usual_deadline),
+        TR(in_later_rounds_it_has_the_longest_one),
     };
     return cmocka_run_group_tests_name("unpublished", tests, NULL, NULL);
 }
