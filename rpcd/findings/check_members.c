@@ -93,6 +93,9 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
 static void check_lag(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     uint64_t highest = 0;
+    /* The leader has built the highest block, even if its sync status stands still. */
+    if (m->is_leader && m->is_sequencing && m->readiness == READY_OK)
+        return;
     FOR_EACH_MEMBER (other, s)
         if (other->is_current && other->readiness != READY_OTHER_BRANCH && other->readiness != READY_OTHER_CHAIN)
             highest = max_u64(highest, other->unsafe_head.number);

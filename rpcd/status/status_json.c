@@ -217,12 +217,15 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
     text_put(o, "]");
 }
 
-static void put_health(struct text *o, const struct page_health *h, bool is_known)
+static void put_health(struct text *o, const struct page_health *h, bool is_known, bool is_healthy)
 {
     const struct msg_health *l = &h->last;
+    /* healthd knows only op-node's sync status. The supervisor overrules a stale head if the commits are timely. */
+    const bool is_overruled = is_healthy && l->reason == HEALTH_UNSAFE_LAG;
+    const enum health_reason reason = is_overruled ? HEALTH_OK : (enum health_reason)l->reason;
     text_put(o, ",\"health_reason\":\"%s\",\"health_text\":",
-             status_name_of(NAMES_OF_HEALTH, is_known ? l->reason : HEALTH_UNKNOWN));
-    text_add_json(o, l->text);
+             status_name_of(NAMES_OF_HEALTH, is_known ? reason : HEALTH_UNKNOWN));
+    text_add_json(o, is_overruled ? "" : l->text);
     text_put(o, ",\"sequencer_active\":%s,\"conductor_enabled\":%s,\"el_syncing\":%s,\"node_head\":",
              tristate_text(is_known, l->sequencer_active), tristate_text(is_known, l->conductor_enabled),
              tristate_text(is_known, l->el_syncing));
@@ -362,7 +365,7 @@ void status_put_json(const struct status *s, struct text *out)
     text_add_json(out, s->config->version);
     put_supervisor(out, &supervisor, has_supervisor, halt);
     put_wait_reason(out, supervisor.wait_reason);
-    put_health(out, &health, has_health);
+    put_health(out, &health, has_health, supervisor.healthy != 0);
     text_put(out, ",\"below_safe_mark_s\":%" PRIu64, supervisor.below_safe_mark_s);
     put_client(out, &health.last, &supervisor);
     put_consensus(out, &consensus, has_consensus);

@@ -2,6 +2,7 @@
 import pytest
 
 from blocks import wait_acknowledged
+from publishing import findings
 from scene import cl, scenario
 
 pytestmark = pytest.mark.production_timing
@@ -19,6 +20,8 @@ def status_stands_while_blocks_are_timely(s):
         s.switch_all(loop_waits=1)
         s.quiet("the event loops wait", 17, 1000)
     assert lead.call("conductor_sequencerHealthy")
+    assert lead.status()["health_reason"] == "ok"
+    assert not {"unhealthy", "member_lagging"} & findings(lead).keys()
     assert s.c.head() - lead.node_call("optimism_syncStatus")["unsafe_l2"]["number"] > 64
 
     lead.ctl("--yes", "halt")

@@ -123,7 +123,10 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     t->has_failed = a->result != ATTEMPT_NONE;
     if (!t->has_failed)
         t->round = f->round.number;
-    t->was_building = a->rank.eligibility > ELIGIBILITY_MAYBE && t->has_started;
+    /* A transfer stops the sequencer. A leader that only its commits make eligible, because its execution client is
+     * syncing, would then seem to have failed instead of being degraded, and would transfer again in every term. */
+    if (t->transfer_criteria == 0)
+        t->was_building = a->rank.eligibility > ELIGIBILITY_MAYBE && t->has_started;
     if (a->activity == ACTIVITY_RECOVERING)
         t->recovering_ns = f->now_ns;
     /* If this leader times out, its successor gets twice the progress deadline. That does not apply if it was

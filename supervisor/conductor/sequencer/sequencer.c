@@ -12,7 +12,7 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
         [STEP_LAST_BLOCK] = WAIT_BLOCK_END, [STEP_STOP_FIRST] = WAIT_TRANSFER, [STEP_TRANSFER] = WAIT_TRANSFER,
         [STEP_SUCCESSOR] = WAIT_TRANSFER,
     };
-    const bool is_restart = q->facts->node.sequencer != SEQUENCER_RUNS && q->facts->progress.block_ns < q->started_ns;
+    const bool is_restart = q->facts->node.sequencer != SEQUENCER_RUNS && q->facts->progress.block_ns <= q->started_ns;
     return (struct sequencer_summary){
         .step = steps[q->step],
         .has_permit = q->permit.state == PERMIT_HELD,

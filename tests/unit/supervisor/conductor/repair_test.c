@@ -1,4 +1,5 @@
 /* What counts as a visible repair, and what it earns the voter. */
+#include "supervisor/conductor/decide/ranking.h"
 #include "three_voters.h"
 
 #include <setjmp.h>
@@ -131,6 +132,28 @@ static void a_third_turn_waits_for_the_next_round(void **state)
     assert_in_range(ms_until_next_turn_of_b(2), 2 * LATE_MS + 9750, 2 * LATE_MS + 10500);
 }
 
+static void nobody_campaigns_late_for_a_voter_that_has_led_twice(void **state)
+{
+    (void)state;
+    fail_and_follow();
+    fake_leadership(f, 3, false, "c");
+    stay(500, 16, NODE_NO);
+    assert_true(f->record.attempt.untried_voters & (1U << C));
+    fake_leadership(f, 4, false, "c");
+    stay(500, 16, NODE_NO);
+    assert_false(f->record.attempt.untried_voters & (1U << C));
+}
+
+static void a_voter_that_has_led_twice_is_no_better_than_a_rejected_one(void **state)
+{
+    const struct rank_filter filter = {.self_id = "a", .other_id = ""};
+    struct rank best;
+    (void)state;
+    report_attempt(C, ATTEMPT_REJECTED, 1);
+    struct rank_baseline baseline = {.page = &f->consensus, .ahead_of = UINT64_MAX, .spent_voters = 1U << B};
+    assert_string_equal(rank_find_best(&baseline, &filter, &best)->id, "c");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +166,8 @@ int main(void)
         TR(a_repair_gives_no_precedence),
         TR(a_repair_earns_a_second_turn_in_a_round),
         TR(a_third_turn_waits_for_the_next_round),
+        TR(nobody_campaigns_late_for_a_voter_that_has_led_twice),
+        TR(a_voter_that_has_led_twice_is_no_better_than_a_rejected_one),
     };
     return cmocka_run_group_tests_name("repair", tests, NULL, NULL);
 }

@@ -134,6 +134,20 @@ static void a_target_that_never_led_comes_last_in_the_next_term(void **state)
     assert_int_equal(t.term.failed_targets, 0);
 }
 
+static void a_leader_that_stops_for_its_transfer_was_still_degraded(void **state)
+{
+    static struct facts facts = {.now_ns = THEN, .cluster.leadership = LEADERSHIP_HERE};
+    struct assessment a = {.baseline.page = &facts.cluster.view, .rank.eligibility = ELIGIBILITY_DEGRADED};
+    struct tenure t = {.term.has_started = true};
+    (void)state;
+    tenure_update(&t, &facts, &a, 0);
+    t.term.transfer_criteria = CRITERION_BIT(CRITERION_ELIGIBILITY);
+    a.rank.eligibility = ELIGIBILITY_MAYBE;
+    tenure_update(&t, &facts, &a, 0);
+    tenure_end(&t, THEN);
+    assert_int_equal(t.degraded_until_ns, THEN + 300 * S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +160,7 @@ int main(void)
         cmocka_unit_test(a_target_that_never_led_comes_last_in_the_next_term),
         cmocka_unit_test(a_deadline_never_moves_back),
         cmocka_unit_test(failed_targets_come_last_until_all_have_failed),
+        cmocka_unit_test(a_leader_that_stops_for_its_transfer_was_still_degraded),
     };
     return cmocka_run_group_tests_name("tenure", tests, NULL, NULL);
 }
