@@ -177,6 +177,7 @@ void publish_leadership(struct node *n)
         .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_forced_and_alone ? OTHER_CLUSTER_UNREACHABLE
                                                                                        : n->other_cluster,
         .is_unstarted = n->core.config.listed.count > 0 && !core_has_blocks(&n->core),
+        .has_blocks = core_has_blocks(&n->core),
         .halt_drain = orders_for_member(state_orders(n->core.state), n->core.raft_id, n->core.config.common.server_id),
         .head_valid = head != NULL};
     now.halt_drain.shadow_mode = n->shadow.state.mode;

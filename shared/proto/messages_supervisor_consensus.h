@@ -27,7 +27,8 @@ struct msg_leadership {
     uint32_t fresh_bootstrap;    /* This node created the cluster, and no operator has resumed it yet. */
     uint32_t is_operator_choice; /* This node leads because an operator transferred leadership to it. */
     uint32_t other_cluster;      /* Whether this node's peers belong to another cluster (enum other_cluster). */
-    uint64_t is_unstarted;       /* This node has --raft.initial-members, and no block in its log. */
+    uint32_t is_unstarted;       /* This node has --raft.initial-members, and no block in its log. */
+    uint32_t has_blocks;         /* This node's log has a block, even if it has applied none since it started. */
     uint64_t election_cause;     /* Why this node knows no leader, or why it was elected (enum election_cause). */
     struct halt_drain_state halt_drain;
     struct block_id head;

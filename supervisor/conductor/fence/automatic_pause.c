@@ -98,8 +98,10 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
             return (struct required_pause){PAUSE_UNTIL_CLUSTER_STARTS, "not in a running cluster yet"};
         if (is_new && !was_resumed)
             return (struct required_pause){PAUSE_BY_FENCE, "new cluster"};
+        /* A node that has just started has not applied its log. If it paused and then lost its link to the leader, it
+         * would never learn of a block, and would get no turn. */
         if (facts_has_found_sequencer(f) && f->node.sequencer == SEQUENCER_RUNS && !was_resumed &&
-            k->leadership == LEADERSHIP_ELSEWHERE)
+            k->leadership == LEADERSHIP_ELSEWHERE && k->last.has_blocks == 0)
             return (struct required_pause){PAUSE_BESIDE_SEQUENCER, "its sequencer runs, but its cluster has no block"};
         if (commits_elsewhere(fence, f))
             return (struct required_pause){PAUSE_BESIDE_SEQUENCER, "its op-node commits to another conductor"};
