@@ -9,9 +9,9 @@
  *          next block is long overdue (hard_deadline_ns). If it created the cluster alone and has not been resumed, it
  *          also stays as long as no other node has ever led.
  * To whom  The target is the best such voter by rank_find_best(). A voter whose op-node is on blocks outside the
- *          committed chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS. One kind of target need
- * not outrank the leader. If the leader cannot sequence or has failed, and no voter outranks it, it transfers to a
- *          voter that reaches a possible sequencer which the leader does not reach. That voter passes leadership on.
+ *          committed chain qualifies only after the chain has stalled for LIMIT_NO_BLOCK_MS.
+ *          If the leader cannot sequence or has failed, and no voter outranks it, it transfers to a voter that
+ *          reaches a possible sequencer which the leader does not reach. That voter passes leadership on.
  * When     The transfer is immediate if no further block is expected, or if the leader has an urgent condition
  *          (conditions.c). Otherwise it is planned for the end of a block. Before a planned transfer, a leader that is
  *          able to build blocks also waits for the failover delay. That delay depends on the criterion on which the
