@@ -567,28 +567,6 @@ static void test_start_active_needs_a_new_chain(void **state)
     }
 }
 
-/* Returns whether a follower without a consensus head pauses when it finds a running sequencer. */
-static bool pauses_beside_a_sequencer(bool has_blocks)
-{
-    fake_workers_up(f);
-    fake_deliver(f, MSG_LEADERSHIP, &(struct msg_leadership){.term = 2, .leader_id = "b", .has_blocks = has_blocks});
-    fake_heads(f, 100, 100, NODE_YES);
-    fake_expect_none(f, MSG_NODE_CMD);
-    return f->page.paused != 0;
-}
-
-static void test_a_follower_with_an_empty_log_pauses_beside_a_sequencer(void **state)
-{
-    (void)state;
-    assert_true(pauses_beside_a_sequencer(false));
-}
-
-static void test_a_follower_that_has_not_applied_its_blocks_does_not(void **state)
-{
-    (void)state;
-    assert_false(pauses_beside_a_sequencer(true));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -617,8 +595,6 @@ int main(void)
         T(test_resume_of_a_sequencer_without_consensus),
         T(test_resume_after_the_page_was_stale),
         T(test_the_automatic_pause_ends_with_its_cluster),
-        T(test_a_follower_with_an_empty_log_pauses_beside_a_sequencer),
-        T(test_a_follower_that_has_not_applied_its_blocks_does_not),
     };
     return cmocka_run_group_tests_name("operators", tests, NULL, NULL);
 }

@@ -248,6 +248,28 @@ static void derived_blocks_are_not_foreign(void **state)
 
 #define TB(name) cmocka_unit_test_setup_teardown(name, setup_two, teardown)
 
+/* Returns whether a follower without a consensus head pauses when it finds a running sequencer. */
+static bool pauses_beside_a_sequencer(bool has_blocks)
+{
+    fake_workers_up(f);
+    fake_deliver(f, MSG_LEADERSHIP, &(struct msg_leadership){.term = 2, .leader_id = "b", .has_blocks = has_blocks});
+    fake_heads(f, 100, 100, NODE_YES);
+    fake_expect_none(f, MSG_NODE_CMD);
+    return f->page.paused != 0;
+}
+
+static void test_a_follower_with_an_empty_log_pauses_beside_a_sequencer(void **state)
+{
+    (void)state;
+    assert_true(pauses_beside_a_sequencer(false));
+}
+
+static void test_a_follower_that_has_not_applied_its_blocks_does_not(void **state)
+{
+    (void)state;
+    assert_false(pauses_beside_a_sequencer(true));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +287,8 @@ int main(void)
         TB(earlier_blocks_only_delay_it),
         TB(a_later_pause_outweighs_it),
         TB(derived_blocks_are_not_foreign),
+        T(test_a_follower_with_an_empty_log_pauses_beside_a_sequencer),
+        T(test_a_follower_that_has_not_applied_its_blocks_does_not),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
