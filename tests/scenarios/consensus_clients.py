@@ -271,6 +271,7 @@ def sequencing_without_a_majority(s):
         for n in others:
             n.wait_rpc()
             n.ctl("pause")
+        cl.wait_for(lambda: all(n in s.c.with_op_node() for n in others), 15, "their clients to listen")
         top = s.el_head(lead)
         cl.wait_for(lambda: all(s.el_head(n) > top for n in others), 30, "all clients to have the head")
 
