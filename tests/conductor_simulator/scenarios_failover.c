@@ -124,9 +124,10 @@ void scenario_shared_slowdown(struct world *w)
     /* A heavy block may be under way at the end. Sealing and committing come on top of the delay. */
     uint64_t possible =
         (for_ms - delay_ms - w->block_time_ms) / later(w->block_time_ms, delay_ms / period + OPNODE_SEALING_MS);
-    if (100 * (w->acked_count - acked) < 95 * possible)
-        world_fail(w, "only %" PRIu64 " of %" PRIu64 " blocks are committed: %s", w->acked_count - acked, possible,
-                   w->playing);
+    /* With many sequencers, one round follows the other, and a successor that lags needs longer for its first block. */
+    const uint64_t transfers = falls_behind ? w->leaders_seen - leaders : 0, committed = w->acked_count - acked;
+    if (100 * committed < 95 * possible && committed + transfers / 2 < possible)
+        world_fail(w, "only %" PRIu64 " of %" PRIu64 " blocks are committed: %s", committed, possible, w->playing);
     faults_end(w, false);
 }
 

@@ -339,6 +339,26 @@ static void in_later_rounds_it_has_the_longest_one(void **state)
     assert_in_range(ms_for_first_block(30000), 30000, 30250);
 }
 
+static void one_follower_does_not_keep_a_voter_that_has_led_twice_waiting(void **state)
+{
+    (void)state;
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 2);
+    follow_b();
+    fake_leadership(f, 3, false, "c");
+    fake_leadership(f, 4, false, "c");
+    fake_admin(f, 7, ADMIN_RESUME, ""); /* This erases the result of the turn that "a" has lost. */
+    f->consensus.term = 5;
+    fake_publish(f);
+    f->sent_count = 0;
+    fake_leadership(f, 5, true, "a");
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
+    fake_node_result(f, &start, NODE_OK, NODE_YES);
+    report_attempt(B, ATTEMPT_UNPUBLISHED, 6);
+    report_gossip(B, GOSSIP_MISSING);
+    assert_in_range(ms_until_transfer(1000), 30000, 40000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -368,6 +388,7 @@ int main(void)
         TR(a_leader_that_returns_does_not_hand_back_to_a_voter_without_peers),
         TR(in_the_first_round_a_first_block_has_the_usual_deadline),
         TR(in_later_rounds_it_has_the_longest_one),
+        TR(one_follower_does_not_keep_a_voter_that_has_led_twice_waiting),
     };
     return cmocka_run_group_tests_name("unpublished", tests, NULL, NULL);
 }
