@@ -33,7 +33,7 @@
  * 5. On discarded blocks. Consensus has rewound, but op-node has not, so op-node is reset and the node is not ready. A
  *    leader also starts its sequencer on op-node's own head, which makes op-node check L1 even in follow mode, where a
  *    reset has no effect. After a rejected commit, a sequencer does not check L1 again until it is restarted, so the
- *    start is repeated for each new L1 head.
+ *    start is repeated for each new L1 head. An op-node that has derived its head anew is not reset.
  *
  * 6. Diverged. op-node is on another branch for a reason other than L1, so there is no reset. The node is not ready. A
  *    follower waits, and a leader tries a normal start, which replays the committed blocks.
@@ -120,7 +120,10 @@ static struct recovery_action when_on_orphaned(const struct recovery_action_inpu
 
 static struct recovery_action when_on_discarded(const struct recovery_action_input *in)
 {
-    struct recovery_action action = {.method = RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH, .must_reset = true};
+    /* Suppose that L1 has returned to the discarded blocks. After a reset, the execution client would sync back to the
+     * blocks that replaced them. The op-nodes would take turns on those, and the rewind would never be undone. */
+    struct recovery_action action = {
+        .method = RECOVER_BY_WAITING, .reason = READY_OTHER_BRANCH, .must_reset = !in->is_rederived};
     if (in->leads && (!in->sequences || in->has_new_l1_head))
         action.method = RECOVER_BY_OWN_HEAD_START;
     return action;
@@ -266,6 +269,13 @@ static bool would_rewind_safe_head(const struct facts *f)
     return f->node.health.safe_head.number > target->number;
 }
 
+static bool is_rederived(const struct facts *f)
+{
+    const struct msg_status_report *own = &cluster_member_or_blank(&f->cluster, f->cluster.self_id)->report;
+    return hash_is_known(own->branch.rederived.hash) &&
+           block_id_equal(&own->branch.rederived, &f->node.health.unsafe_head);
+}
+
 struct recovery_action recovery_action_of(const struct facts *f)
 {
     const struct msg_health *h = &f->node.health;
@@ -281,6 +291,7 @@ struct recovery_action recovery_action_of(const struct facts *f)
         .has_new_l1_head = !block_id_equal(&f->position.own_head_start_l1, &h->facts.node_l1.head),
         .is_alone_ahead = is_alone_ahead(f),
         .is_ahead_on_other_branch = is_ahead_on_other_branch(f),
+        .is_rederived = is_rederived(f),
         .would_rewind_safe_head = would_rewind_safe_head(f),
         .client_kind = h->client.kind,
     };

@@ -36,6 +36,7 @@ struct recovery_action_input {
     bool is_alone_ahead;  /* op-node is one uncommitted block ahead, and no other member has that block. */
     /* op-node is above the consensus head, on blocks that do not descend from that head. */
     bool is_ahead_on_other_branch;
+    bool is_rederived;           /* op-node has derived its head from L1 after consensus discarded that block. */
     bool would_rewind_safe_head; /* op-node's safe head is above the block to which a replay would rewind op-node. */
     uint32_t client_kind;
 };

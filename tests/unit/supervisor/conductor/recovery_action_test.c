@@ -180,6 +180,13 @@ static void test_a_replay_rewinds_from_a_branch_but_never_below_the_safe_head(vo
     assert_true(recovery_action_choose(&in).must_stop);
 }
 
+static void test_a_block_that_was_derived_anew_causes_no_reset(void **state)
+{
+    const struct recovery_action_input in = {.position = POSITION_ON_DISCARDED, .is_rederived = true};
+    (void)state;
+    assert_false(recovery_action_choose(&in).must_reset);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +197,7 @@ int main(void)
         cmocka_unit_test(test_abandoned_blocks_are_replayed_after_a_stop),
         cmocka_unit_test(test_a_client_that_accepts_any_block_is_rewound_only_with_evidence),
         cmocka_unit_test(test_no_client_gets_what_harms_it),
+        cmocka_unit_test(test_a_block_that_was_derived_anew_causes_no_reset),
     };
     return cmocka_run_group_tests_name("recovery action", tests, NULL, NULL);
 }
