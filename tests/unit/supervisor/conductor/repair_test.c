@@ -47,8 +47,11 @@ static void a_restart_that_only_a_command_noticed_is_a_repair(void **state)
 
 static void the_end_of_a_sync_is_a_repair(void **state)
 {
-    const struct msg_health syncing = {
-        .node_reachable = 1, .sequencer_active = NODE_NO, .el_syncing = NODE_YES, .unsafe_head = fake_block(16)};
+    const struct msg_health syncing = {.node_reachable = 1,
+                                       .sequencer_active = NODE_NO,
+                                       .el_syncing = NODE_YES,
+                                       .unsafe_head = fake_block(16),
+                                       .el_head = fake_block(16)};
     (void)state;
     fail_and_follow();
     fake_deliver(f, MSG_HEALTH, &syncing);
@@ -57,7 +60,8 @@ static void the_end_of_a_sync_is_a_repair(void **state)
 
 static void having_a_head_again_is_a_repair(void **state)
 {
-    const struct msg_health headless = {.node_reachable = 1, .sequencer_active = NODE_NO, .el_syncing = NODE_NO};
+    const struct msg_health headless = {
+        .node_reachable = 1, .sequencer_active = NODE_NO, .el_syncing = NODE_NO, .el_head = fake_block(16)};
     (void)state;
     fail_and_follow();
     fake_deliver(f, MSG_HEALTH, &headless);
