@@ -1,6 +1,7 @@
 #include "consensus/rules/head_position.h"
 
 #include "consensus/rules/l1_evidence.h"
+#include "consensus/rules/undo_rewind.h"
 
 /* Classifies an op-node whose unsafe head is at or above the height of an orphaned block that consensus has not
  * discarded yet. The orphaned blocks are thus still in the block index, and the op-node counts as being on them only if
@@ -45,7 +46,13 @@ static bool may_be_orphaned(const struct head_input *in, const struct member_rep
      * back. But suppose that L1 returns to the origin of block 13, and that a further reorg orphans block 14 again. An
      * op-node in follow mode stays on block 14. If it looked merely ahead, nothing would make it leave that block. */
     const struct block_id *head = block_index_head(index);
-    if (head != NULL && m->head.number > head->number && block_id_equal(&m->head, &in->discarded_head))
+    const bool is_above_head = head != NULL && m->head.number > head->number;
+    if (is_above_head && block_id_equal(&m->head, &in->discarded_head))
+        return true;
+    /* Suppose that kona-node returns to the discarded blocks while it is being started. It gossips a child of them,
+     * although that commit fails, and all op-nodes follow. The index does not know the child, and no quorum will adopt
+     * it, so only its L1 origin shows that they must leave it. */
+    if (is_above_head && l1_evidence_has_lost_own_origin(in, m) && undo_rewind_may_be_orphaned(index, &m->head))
         return true;
     /* A rewind to below the block index leaves only the heights of some discarded blocks. A follower's op-node may be
      * ahead merely because it has got new blocks before this node has applied them, and a leader's by the

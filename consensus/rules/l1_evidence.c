@@ -311,15 +311,28 @@ bool l1_evidence_shows_orphaned(const struct head_input *in, const struct member
            block_index_discard_reason_by_height(in->block_index, &below) == REWIND_NONE;
 }
 
+/* Returns the up-to-date view in which the member looks up the L1 origin of its unsafe head, or NULL. op-node may not
+ * have noticed a reorg that the member's --l1.rpc has proven, so its view is no fallback. */
+static const struct l1_view *view_of_own_origin(const struct head_input *in, const struct member_report *m)
+{
+    const struct l1_view *view =
+        m->facts.endpoint_state == L1_ENDPOINT_NONE ? &m->facts.node_l1 : member_reports_endpoint(in->members, m);
+    return view != NULL && hash_is_known(m->origin.hash) && !is_stuck(in, view) ? view : NULL;
+}
+
 bool l1_evidence_has_own_origin(const struct head_input *in, const struct member_report *m)
 {
     if (is_indexed_origin(in->block_index, &m->origin))
         return true;
-    /* op-node may not have noticed a reorg that the member's --l1.rpc has proven, so its view is no fallback. */
-    const struct l1_view *view =
-        m->facts.endpoint_state == L1_ENDPOINT_NONE ? &m->facts.node_l1 : member_reports_endpoint(in->members, m);
-    return view != NULL && hash_is_known(m->origin.hash) && block_id_equal(&view->confirmed, &m->origin) &&
-           !is_stuck(in, view);
+    const struct l1_view *view = view_of_own_origin(in, m);
+    return view != NULL && block_id_equal(&view->confirmed, &m->origin);
+}
+
+bool l1_evidence_has_lost_own_origin(const struct head_input *in, const struct member_report *m)
+{
+    const struct l1_view *view = view_of_own_origin(in, m);
+    return view != NULL && block_id_equal(&view->replaced, &m->origin) &&
+           !is_indexed_origin(in->block_index, &m->origin);
 }
 
 bool l1_evidence_lacks_next_origin(const struct head_input *in, const struct member_report *m)

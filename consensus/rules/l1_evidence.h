@@ -65,5 +65,7 @@ bool l1_evidence_shows_orphaned(const struct head_input *in, const struct member
 /* Returns whether the L1 origin of the member's unsafe head is an origin of the committed chain, or is in the member's
  * up-to-date view of L1. */
 bool l1_evidence_has_own_origin(const struct head_input *in, const struct member_report *member);
+/* Returns whether that origin is not one of the committed chain, and the view has another block in its place. */
+bool l1_evidence_has_lost_own_origin(const struct head_input *in, const struct member_report *member);
 
 #endif

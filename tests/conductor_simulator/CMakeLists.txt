@@ -57,9 +57,7 @@ oc_conductor_sim_scenario(failed_promotion "a failed promotion" 8)
 oc_conductor_sim_scenario(replacements_among_faults "replacements among faults" 4)
 oc_conductor_sim_scenario(refused_commits "refused commits" 20 --like base)
 oc_conductor_sim_scenario(wedged_follower "a wedged follower" 6 --like base)
-# Seeds 4 and 48 fail for an open defect. kona-node returns to discarded blocks during a slow start, and gossips a child
-# of them. Consensus takes that block for a descendant of its head, so the chain waits for an operator.
-oc_conductor_sim_scenario(rewind_among_rejected_starts "a rewind among rejected starts" 14 --from 5 --like kona)
+oc_conductor_sim_scenario(rewind_among_rejected_starts "a rewind among rejected starts" 14 --like kona)
 oc_conductor_sim_scenario(return_among_rejected_starts "a return of L1 among rejected starts" 30)
 
 # Like the models, the seeded campaigns explore states in virtual time, so tests/check runs them.

@@ -49,6 +49,38 @@ static void on_a_discarded_block(void **state)
     }
 }
 
+static void on_an_uncommitted_child_of_discarded_blocks(void **state)
+{
+    (void)state;
+    const uint64_t child = HEAD_BLOCK + 1, origin = HEAD_BLOCK / EPOCH_BLOCKS;
+    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+    SELF->origin = make_l1_block(origin, 1);
+    SELF->facts.ancestor = make_block(111, 1);
+
+    member_asks_l1(SELF, make_blind_view(L1_HEAD, 2));
+    assert_int_equal(position_at(child, 1), POSITION_ON_CHAIN);
+    member_asks_l1(SELF, make_view(L1_HEAD, origin, 2));
+    assert_int_equal(position_at(child, 1), POSITION_ON_DISCARDED);
+
+    /* A block on the new fork of L1 may be adopted. */
+    SELF->origin = make_l1_block(origin, 2);
+    assert_int_equal(position_at(child, 2), POSITION_ON_CHAIN);
+}
+
+/* Without a rewind, or below it, only this member says that L1 has reorged. */
+static void one_members_view_of_l1_discards_nothing(void **state)
+{
+    (void)state;
+    SELF->origin = make_l1_block(27, 1);
+    member_asks_l1(SELF, make_view(L1_HEAD, 27, 2));
+    SELF->facts.ancestor = make_block(HEAD_BLOCK, 1);
+    assert_int_equal(position_at(HEAD_BLOCK + 1, 1), POSITION_ON_CHAIN);
+    history_move(block_index, make_block(111, 1), REWIND_L1_REORG);
+    SELF->facts.ancestor = make_block(111, 1);
+    assert_int_equal(position_at(111, 1), POSITION_ON_CHAIN);
+    assert_int_equal(position_at(112, 2), POSITION_ON_CHAIN);
+}
+
 static void above_a_partly_undone_rewind(void **state)
 {
     (void)state;
@@ -166,6 +198,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         MEMBERS_TEST(without_a_verdict),
         MEMBERS_TEST(on_a_discarded_block),
+        MEMBERS_TEST(on_an_uncommitted_child_of_discarded_blocks),
+        MEMBERS_TEST(one_members_view_of_l1_discards_nothing),
         MEMBERS_TEST(above_a_partly_undone_rewind),
         MEMBERS_TEST(on_an_operators_discarded_block_of_another_l1_fork),
         MEMBERS_TEST(when_a_reorg_is_proven),
