@@ -110,9 +110,11 @@ def base_builds_on_a_lost_origin(s):
 
 
 @pytest.mark.production_timing
-@scenario(like="base")
+@scenario(like="base", flags=["--raft.heartbeat-timeout=1s"])
 def base_retries_an_invalid_block(s):
-    """A follower's client gets a block with a wrong hash, and imports nothing else until it is restarted."""
+    """A follower's client gets a block with a wrong hash, and imports nothing else until it is restarted. That takes
+    over 30 s. With the default election timeout, a busy machine that delays both followers by 0.3 s in that time would
+    cause an election."""
     lead = s.c.wait_sequencer()
     n = s.others(lead)[0]
     pid, envelope = s.sim(n)["pid"], lead.call("conductor_latestUnsafePayload")

@@ -3,6 +3,7 @@ fault."""
 import contextlib
 import dataclasses
 import pathlib
+import re
 import sys
 import time
 
@@ -14,6 +15,7 @@ from clusters import check_logs, finish
 from outside import OutsideNode
 
 BY_HAND = ["--raft.auto-rejoin=false"]  # for scenarios in which an emptied node has to stay out
+CAUSE = re.compile(r'(?:cause|reason)="([^"]*)"')
 SCENARIOS = {}  # name -> Scenario, in the order of their files
 
 
@@ -279,8 +281,10 @@ class Scene:
     def no_handover(self):
         """Asserts that the same sequencer runs all the while, without a new start."""
         lead, since_ms = self.c.wait_sequencer(), wall_ms()
+        logged = len(lead.log_text())
         yield lead
-        assert not self.starts(since_ms), f"{lead.name} led, but these were started: {self.starts(since_ms)}"
+        assert not self.starts(since_ms), (f"{lead.name} led, but these were started: {self.starts(since_ms)}. It "
+                                           f"logged: {CAUSE.findall(lead.log_text(), logged)}")
         assert self.c.leader() is lead and lead.sequencing(), f"{lead.name} has stopped: {self.leaders_text()}"
 
     def leaders_text(self):
