@@ -11,7 +11,7 @@ pytestmark = pytest.mark.production_timing
 SLOW_BUILDS = ["--conductor.rpc-timeout-ms=10000"]
 
 
-@scenario(flags=["--healthcheck.unsafe-interval=2"])
+@scenario(flags=["--healthcheck.unsafe-interval=2", "--raft.heartbeat-timeout=1s"])
 def status_stands_while_blocks_are_timely(s):
     """The event loops of all op-nodes wait for L1, so their statuses stand still and the followers import nothing. The
     leader stays. After a halt, it is started again, although its status lags by more blocks than one replay holds."""
