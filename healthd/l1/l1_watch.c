@@ -142,6 +142,12 @@ static void ask_origin(struct l1_watch *w, size_t position)
     ask_block(w, query_origin_at(&w->asked, position).number, on_origin);
 }
 
+static void note_replaced(struct l1_watch *w, const struct block_id *origin, const struct block_id *replacement)
+{
+    w->found.replaced = *origin;
+    memcpy(w->found.replacement_hash, replacement->hash, HASH_SIZE);
+}
+
 /* Handles one step of the binary search for the first L1 origin that was reorged out. The response is the endpoint's
  * block at the height of one origin. That origin is reported as reorged out only if this block differs from it and has
  * the preceding origin as its parent. Both must be seen in one response, because a load balancer may send each request
@@ -174,11 +180,14 @@ static void on_origin(void *ctx, const struct rpc_answer *a)
         return;
     } else if (before != NULL && memcmp(parent_hash, before, HASH_SIZE) == 0) {
         w->found.confirmed = query_origin_at(&w->asked, w->position - 1);
-        w->found.replaced = origin;
-        memcpy(w->found.replacement_hash, block.hash, HASH_SIZE);
+        note_replaced(w, &origin, &block);
         w->is_any_replaced = true;
         w->low = w->end;
     } else {
+        /* The only new origin may be that of discarded blocks (evidence_query.c). The origins between it and the
+         * chain's are not listed, so the search cannot find where its reorg begins. It proves no rewind. */
+        if (before == NULL && w->asked.origin_count == 1 && origin.number == w->asked.first_origin)
+            note_replaced(w, &origin, &block);
         w->is_any_replaced = true;
         w->end = w->position;
     }

@@ -54,7 +54,7 @@ struct l1_view {
     struct block_id head;
     uint8_t parent_hash[HASH_SIZE];      /* The parent hash of `head`. */
     struct block_id confirmed;           /* The newest L1 origin of the committed chain that this view contains. */
-    struct block_id replaced;            /* The L1 origin after `confirmed`, if this view has another block there. */
+    struct block_id replaced;            /* The listed origin after `confirmed`, if the view has another block there. */
     uint8_t replacement_hash[HASH_SIZE]; /* The hash that this view has in place of `replaced`. */
 };
 

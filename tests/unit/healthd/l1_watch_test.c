@@ -94,6 +94,30 @@ static void test_a_deep_reorg_is_found_in_two_checks(void **state)
     }
 }
 
+/* After a rewind, consensus lists the chain's origins as older ones, and that of op-node's head as the only new one. */
+static void test_the_origin_of_discarded_blocks_is_reported_at_any_depth(void **state)
+{
+    static const uint64_t DEPTHS[] = {1, 2, 7};
+    for (size_t i = 0; i < COUNT(DEPTHS); i++) {
+        const uint64_t kept = NEWEST - DEPTHS[i];
+        (void)setup(state);
+        for (uint64_t n = kept - 3; n <= kept; n++)
+            l1.query.older[l1.query.older_count++] = block(n, 0);
+        tell_origins(NEWEST, 1);
+        l1.forks_at = kept + 1;
+        (void)check();
+        expect_view(kept, NEWEST);
+
+        l1.forks_at = kept; /* A further reorg of the committed chain matters more. */
+        (void)check();
+        expect_view(kept - 1, kept);
+
+        l1.forks_at = 0;
+        (void)check();
+        expect_view(NEWEST, 0);
+    }
+}
+
 static void test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof(void **state)
 {
     (void)state;
@@ -306,6 +330,7 @@ int main(void)
         T(test_a_confirmation_from_a_stale_server_is_checked_again),
         T(test_it_finds_the_first_replaced_origin),
         T(test_a_deep_reorg_is_found_in_two_checks),
+        T(test_the_origin_of_discarded_blocks_is_reported_at_any_depth),
         T(test_it_asks_again_if_only_the_newest_block_is_missing_for_a_proof),
         T(test_another_network_does_not_count),
         T(test_a_block_that_it_lacks_is_not_lost),
