@@ -137,10 +137,9 @@ class Campaign:
         if not is_true:
             self.problems.append(text)
 
-    def expect_within(self, ms, limit_ms, what):
-        """Notes a problem if what has just ended took longer than allowed."""
-        now = wall_ms()
-        late_ms, late = self.canary.late_in(now - ms, now)
+    def expect_within(self, ms, limit_ms, what, ends_ms=()):
+        """Notes a problem if something took longer than allowed. It has ended just now, or at one of those times."""
+        late_ms, late = max(self.canary.late_in(end - ms, end) for end in ends_ms or [wall_ms()])
         if ms > limit_ms * self.slack:
             is_ours = ms - late_ms > limit_ms * self.slack
             (self.problems if is_ours else self.machine).append(

@@ -51,9 +51,11 @@ def beside(attack):
         note = attack(ch, node.rpc_port)
         ch.c.wait_blocks(2, 30)
         p50 = ch.c.check_journals("--between", start, wall_ms())["latency_p50_ms"]
-        limit = max(2 * ch.quiet_p50_ms, P50_FLOOR_MS)
-        is_judged = attack is not many_askers
-        ch.expect(not is_judged or (p50 is not None and p50 <= limit * ch.slack), f"commits took {p50} ms (p50), {ch.quiet_p50_ms} ms at rest")
+        if attack is not many_askers:
+            ch.expect(p50 is not None, "no commit was measured")
+            # The median may rest on only two commits, so one pause of the machine can decide it.
+            ch.expect_within(p50 or 0, max(2 * ch.quiet_p50_ms, P50_FLOOR_MS), "the median commit ended",
+                             [e["t"] for e in ch.c.journal_events("acknowledged", start)])
         ch.expect(node.child_pid("rpcd") == pid, "rpcd was restarted")
         return f"{node.name}, {note}, commit p50 {p50} ms ({ch.quiet_p50_ms} at rest)"
 
