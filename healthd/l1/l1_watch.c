@@ -149,9 +149,9 @@ static void note_replaced(struct l1_watch *w, const struct block_id *origin, con
 }
 
 /* Handles one step of the binary search for the first L1 origin that was reorged out. The response is the endpoint's
- * block at the height of one origin. That origin is reported as reorged out only if this block differs from it and has
- * the preceding origin as its parent. Both must be seen in one response, because a load balancer may send each request
- * to a server on a different branch of L1. */
+ * block at the height of one origin. An origin of the committed chain is reported as reorged out only if this block
+ * differs from it and has the preceding origin as its parent. Both must be seen in one response, because a load
+ * balancer may send each request to a server on a different branch of L1. */
 static void on_origin(void *ctx, const struct rpc_answer *a)
 {
     struct l1_watch *w = ctx;
