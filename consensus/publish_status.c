@@ -30,6 +30,7 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
         s->contact_age_ms = find_contact_age_ms(&n->core, m->id, now_ms);
     s->is_connected = m->id == n->core.raft_id || peers_is_connected(n->core.peers, m->id);
     s->is_drained = orders_is_drained(state_orders(n->core.state), s->id);
+    s->is_replica = core_is_replica(&n->core, m->id);
     s->queued_bytes = peers_queued_bytes(n->core.peers, m->id);
     s->is_placeholder = identity_is_placeholder(m);
     s->is_absent = core_view(&n->core).state == RAFT_ROLE_LEADER && m->id != n->core.raft_id &&

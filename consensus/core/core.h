@@ -69,6 +69,10 @@ bool core_has_blocks(const struct core *core);
 /* Returns the feature level that the cluster may use (level.h): the lowest that a member announces, or the level of the
  * entries already applied if that is higher. */
 unsigned core_level(const struct core *core);
+/* Writes which member keeps the cluster below feature level `level`, and what to do about it. */
+void core_explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE]);
+/* Returns whether a member runs with --raft.replica, as it has announced, or else as the orders remember. */
+bool core_is_replica(const struct core *core, uint64_t id);
 /* Returns the newest orders in the log, committed or not. If they are not applied yet, the result points to
  * ret_scratch. */
 const struct orders *core_find_newest_orders(const struct core *core, struct orders *ret_scratch);

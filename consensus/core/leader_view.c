@@ -52,6 +52,7 @@ void leader_view_build(const struct core *core, struct leader_view *ret)
                                          .address = m->address,
                                          .is_self = m->id == core->raft_id,
                                          .is_voter = m->role == MEMBER_VOTER,
+                                         .is_replica = core_is_replica(core, m->id),
                                          .is_placeholder = identity_is_placeholder(m)};
         if (peers_get_status_report(core->peers, m->id, now, &report, &age_ms))
             copy_report(member, &report, age_ms);

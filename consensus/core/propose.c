@@ -23,7 +23,7 @@ int core_propose(struct core *core, struct entry *e, struct proposal *p, uint64_
 
 int core_propose_orders(struct core *core, const struct orders *orders, uint64_t *ret_index, uint64_t *ret_term)
 {
-    struct proposal p = {.kind = orders_have_control(orders) ? PROPOSAL_SHADOW_ORDERS : PROPOSAL_ORDERS};
+    struct proposal p = {.kind = proposal_kind_of_orders(orders)};
     struct entry *e = proposal_entry_new_orders(orders);
     int rc = e != NULL ? core_propose(core, e, &p, ret_index, ret_term) : -ENOMEM;
     if (rc != 0)

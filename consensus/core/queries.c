@@ -4,6 +4,8 @@
 #include "consensus/entries/level.h"
 #include "shared/base/err.h"
 
+#include <stdio.h>
+
 struct driver_view core_view(const struct core *core)
 {
     return driver_view(core->driver);
@@ -58,6 +60,29 @@ void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER
     const struct member *m = identity_find_id(core_membership(core), id);
     if (m == NULL || identity_parse_address(m->address, ret_name, NULL))
         ret_name[0] = '\0';
+}
+
+bool core_is_replica(const struct core *core, uint64_t id)
+{
+    char name[SERVER_ID_SIZE];
+    if (peers_announced_level(core->peers, id) != 0)
+        return peers_announced_replica(core->peers, id);
+    core_server_name(core, id, name);
+    return orders_list_replica(state_orders(core->state), name);
+}
+
+void core_explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE])
+{
+    const struct membership *all = core_membership(core);
+    const struct member *m = all->members;
+    char name[SERVER_ID_SIZE];
+    while (m + 1 < all->members + all->count && peers_announced_level(core->peers, m->id) >= level)
+        m++;
+    core_server_name(core, m->id, name);
+    snprintf(ret_text, TEXT_SIZE, "this needs level %u on every member, and %.64s %s", level, name,
+             peers_announced_level(core->peers, m->id) == 0
+                 ? "has not connected yet: start it, or remove it"
+                 : "has a lower one: upgrade it, or remove its --raft.max-level");
 }
 
 int core_check_leader(const struct core *core)

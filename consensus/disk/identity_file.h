@@ -11,7 +11,7 @@
 #define IDENTITY_FILE "identity"
 /* The highest storage format that this release reads. Raise it before storing anything that an earlier release would
  * misread, because releases refuse a directory with a higher version. */
-#define IDENTITY_VERSION 6
+#define IDENTITY_VERSION 7
 /* Storage formats 1 and 2 both have this version number in the identity file, and has_end distinguishes them. A new
  * directory starts with this version, so that a downgrade stays possible. */
 #define IDENTITY_VERSION_FIRST 1

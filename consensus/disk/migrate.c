@@ -28,7 +28,7 @@ static int add_end_file(struct storage *s)
 _Static_assert(IDENTITY_VERSION_RETENTION == LEVEL_RETAINED_PAYLOADS && IDENTITY_VERSION == LEVEL_HIGHEST,
                "formats 3 and later have the number of their level");
 
-/* Migrates format 2, 3, 4 or 5 to the format that feature level `level` needs. Only the version in the identity file
+/* Migrates format 2 or later to the format that feature level `level` needs. Only the version in the identity file
  * changes. Earlier releases refuse the higher version, which rules out a downgrade. The migration therefore runs when
  * the cluster enters that level, and not at startup. */
 int storage_enter_level(struct storage *s, unsigned level)

@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-#define LEVEL_HIGHEST 6
+#define LEVEL_HIGHEST 7
 /* Every release that can share a cluster with this release supports this level. Do not raise it along with
  * LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
@@ -28,6 +28,9 @@
 /* From this level on, the orders may record whether the Go op-conductor is in charge. Only a cluster that uses shadow
  * mode stores an entry of this level. */
 #define LEVEL_SHADOW 6
+/* From this level on, the orders may list the replicas. Only a cluster that has had a replica stores an entry of this
+ * level. */
+#define LEVEL_REPLICAS 7
 
 /* Returns the level that this server announces. `max_level` is --raft.max-level, or 0 if that flag is not set. */
 static inline unsigned level_announce(uint64_t max_level)

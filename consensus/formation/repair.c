@@ -30,7 +30,7 @@ enum repair repair_choose(const struct repair_input *in, uint64_t now_ms)
         return may_join && s->announced.list_id != 0 ? REPAIR_JOIN : REPAIR_NONE;
     }
     if (in->is_connected && m->role == MEMBER_SPARE)
-        return REPAIR_PROMOTE;
+        return in->is_replica ? REPAIR_KEEP_REPLICA : REPAIR_PROMOTE;
     if (is_new && identity_is_placeholder(m))
         return REPAIR_JOIN;
     if ((is_new || is_of_this_cluster) && s->raft_id != m->id && !in->is_connected)

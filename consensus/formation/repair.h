@@ -21,10 +21,11 @@
 
 enum repair {
     REPAIR_NONE,
-    REPAIR_JOIN,    /* Add an initial or optional member that the configuration lacks, or that has never joined. */
-    REPAIR_REJOIN,  /* Replace a member's old Raft ID with that of its new storage. */
-    REPAIR_PROMOTE, /* Finish an interrupted addition of a voter, which left the server as a MEMBER_SPARE. */
-    REPAIR_LEAVE,   /* Remove an optional member that has stopped or is unreachable. */
+    REPAIR_JOIN,         /* Add an initial or optional member that the configuration lacks, or that has never joined. */
+    REPAIR_REJOIN,       /* Replace a member's old Raft ID with that of its new storage. */
+    REPAIR_PROMOTE,      /* Finish an interrupted addition of a voter, which left the server as a MEMBER_SPARE. */
+    REPAIR_KEEP_REPLICA, /* Make such a server a non-voter instead, because it is a replica. */
+    REPAIR_LEAVE,        /* Remove an optional member that has stopped or is unreachable. */
 };
 
 struct repair_input {
@@ -32,9 +33,10 @@ struct repair_input {
     const struct membership *membership;
     const uint8_t *cluster_id;
     bool auto_rejoin;
-    bool replaces_voters;              /* Whether --raft.replace-voter-after is set. */
-    const char *name;                  /* The name of the server to examine. */
-    bool is_connected;                 /* The server is connected under the Raft ID that the configuration has. */
+    bool replaces_voters; /* Whether --raft.replace-voter-after is set. */
+    const char *name;     /* The name of the server to examine. */
+    bool is_connected;    /* The server is connected under the Raft ID that the configuration has. */
+    bool is_replica;
     bool has_stopped;                  /* The server's last status report said that it was stopped. */
     uint64_t contact_ms;               /* The later of the last contact and the start of this node's leadership. */
     const struct probe_result *probed; /* The result of probing the server's address, or NULL if it was not probed. */

@@ -29,7 +29,8 @@ static bool can_replace(const struct replacement_input *in, const struct member_
                         const struct member_condition *candidate)
 {
     unsigned voters = 1, optional = candidate->is_optional ? 1 : 0, sequencers = 0;
-    if (candidate->role != MEMBER_NON_VOTER || candidate->out_of_sync_ms != 0 || candidate->is_drained)
+    if (candidate->role != MEMBER_NON_VOTER || candidate->out_of_sync_ms != 0 || candidate->is_drained ||
+        candidate->is_replica)
         return false;
     for (const struct member_condition *m = in->members; m < in->members + in->count; m++) {
         if (m == failed || m->role == MEMBER_NON_VOTER)

@@ -21,7 +21,7 @@
 /* The state of one member, as the leader sees it. */
 struct member_condition {
     enum member_role role;
-    bool is_optional, is_drained;
+    bool is_optional, is_drained, is_replica;
     uint64_t out_of_sync_ms;         /* How long the member has been out of sync (start_replacement.c), or 0. */
     struct msg_status_report report; /* The member's status report. Its reason is READY_UNKNOWN if it is stale. */
 };

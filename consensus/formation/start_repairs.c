@@ -36,7 +36,8 @@ static enum member_verb choose_verb(enum repair repair, const struct member *m)
 {
     if (repair == REPAIR_LEAVE)
         return MEMBER_REMOVE;
-    return m != NULL && m->role == MEMBER_NON_VOTER ? MEMBER_ADD_NONVOTER : MEMBER_ADD_VOTER;
+    const bool stays_non_voter = repair == REPAIR_KEEP_REPLICA || (m != NULL && m->role == MEMBER_NON_VOTER);
+    return stays_non_voter ? MEMBER_ADD_NONVOTER : MEMBER_ADD_VOTER;
 }
 
 /* Starts the automatic membership change that `server` needs, and returns whether one was started. `server` is probed
@@ -50,6 +51,7 @@ static bool repair_server(struct core *core, struct formation *formation, const 
         [REPAIR_JOIN] = "is a listed member and is reachable: adding it",
         [REPAIR_REJOIN] = "has lost its storage: adding it again",
         [REPAIR_PROMOTE] = "is not a voter yet: replicating the log before promoting it",
+        [REPAIR_KEEP_REPLICA] = "is a replica: cancelling its promotion",
         [REPAIR_LEAVE] = "is an optional member and is unreachable: removing it",
     };
     const struct member *m = identity_find_name(core_membership(core), server->name);
@@ -60,6 +62,7 @@ static bool repair_server(struct core *core, struct formation *formation, const 
                               .auto_rejoin = core->config.auto_rejoin != 0,
                               .replaces_voters = core->config.replace_voter_after_ms != 0,
                               .name = server->name,
+                              .is_replica = core_is_replica(core, known_id),
                               .is_connected = peers_is_connected(core->peers, known_id),
                               .contact_ms = max_u64(contact_ms, formation->last_not_leader_ms)};
     struct msg_status_report report;

@@ -62,6 +62,7 @@ static void describe_member(const struct core *core, const struct formation *for
     *ret = (struct member_condition){.role = m->role,
                                      .is_optional = member_list_is_optional(&core->config.listed, name),
                                      .is_drained = orders_is_drained(state_orders(core->state), name),
+                                     .is_replica = core_is_replica(core, m->id),
                                      .out_of_sync_ms = now_ms - formation->sync[position].in_sync_ms};
     if (!peers_get_status_report(core->peers, m->id, now_ms, &ret->report, &age_ms) || age_ms > LIMIT_REPORT_AGE_MS)
         ret->report.reason = READY_UNKNOWN;

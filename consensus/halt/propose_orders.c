@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
+_Static_assert(REPLICA_LEVEL == LEVEL_REPLICAS, "the options are checked against the level of the log entry");
+
 static int check_ready_leader(const struct core *core)
 {
     int rc = core_check_leader(core);
@@ -26,21 +28,7 @@ static bool get_recent_report(const struct core *core, const struct member *m, s
 
 /* ---- operator commands ---- */
 
-static void explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE])
-{
-    const struct membership *all = core_membership(core);
-    const struct member *m = all->members;
-    char name[SERVER_ID_SIZE];
-    while (m + 1 < all->members + all->count && peers_announced_level(core->peers, m->id) >= level)
-        m++;
-    core_server_name(core, m->id, name);
-    snprintf(ret_text, TEXT_SIZE, "this needs level %u on every member, and %.64s %s", level, name,
-             peers_announced_level(core->peers, m->id) == 0
-                 ? "has not connected yet: start it, or remove it"
-                 : "has a lower one: upgrade it, or remove its --raft.max-level");
-}
-
-/* Whether some voter is neither drained nor a witness. An unreachable voter counts, because it may come back. */
+/* Whether some voter is not drained, a witness or a replica. An unreachable voter counts, because it may come back. */
 static bool has_voter_that_may_sequence(const struct core *core, const struct orders *orders)
 {
     const struct membership *all = core_membership(core);
@@ -48,7 +36,7 @@ static bool has_voter_that_may_sequence(const struct core *core, const struct or
         struct msg_status_report report;
         char name[SERVER_ID_SIZE];
         core_server_name(core, m->id, name);
-        if (m->role == MEMBER_VOTER && !orders_is_drained(orders, name) &&
+        if (m->role == MEMBER_VOTER && !orders_is_drained(orders, name) && !core_is_replica(core, m->id) &&
             !(get_recent_report(core, m, &report) && report.reason == READY_WITNESS))
             return true;
     }
@@ -123,7 +111,7 @@ static int apply_command(struct core *core, struct shadow *shadow, const struct 
     }
     int rc = core_propose_orders(core, orders, &w->index, &w->term);
     if (rc == OC_EVERSION)
-        explain_level(core, orders_have_control(orders) ? LEVEL_SHADOW : LEVEL_ORDERS, ret_text);
+        core_explain_level(core, proposal_kind_level(proposal_kind_of_orders(orders)), ret_text);
     return rc;
 }
 
@@ -231,6 +219,18 @@ static bool prepare_first_orders(const struct core *core, struct orders *orders)
            orders_apply(orders, &(struct order_command){.verb = ORDER_VERB_NOOP}, 0) == ORDER_APPLIED;
 }
 
+/* Brings the orders' list of replicas up to date, and returns whether that has changed them. */
+static bool update_replicas(const struct core *core, struct orders *orders)
+{
+    const struct membership *all = core_membership(core);
+    struct orders wanted = {0};
+    unsigned count = 0;
+    for (const struct member *m = all->members; m < all->members + all->count; m++)
+        if (core_is_replica(core, m->id))
+            core_server_name(core, m->id, wanted.replicas[count++]);
+    return core_level(core) >= LEVEL_REPLICAS && orders_set_replicas(orders, &wanted);
+}
+
 void orders_review_reports(struct core *core, struct halt_state *halts)
 {
     struct orders scratch;
@@ -244,14 +244,14 @@ void orders_review_reports(struct core *core, struct halt_state *halts)
     struct orders orders = *core_find_newest_orders(core, &scratch);
     const struct halt_decision decision = halt_by_pausing_decide(&c, &orders.halt, &halts->pauses);
     /* Pausing a shadowing cluster halts nothing, even if Go happens to stop the sequencer afterwards. */
-    if (core_level(core) < LEVEL_ORDERS || shadow_find_state(core, halts->shadow, NULL).mode != SHADOW_OFF)
-        return;
-    bool has_changed;
-    if (decision.verb != ORDER_VERB_NOOP)
+    const bool may_halt =
+        core_level(core) >= LEVEL_ORDERS && shadow_find_state(core, halts->shadow, NULL).mode == SHADOW_OFF;
+    bool has_changed = false;
+    if (may_halt && decision.verb != ORDER_VERB_NOOP)
         has_changed = apply_halt_decision(core, &c, &decision, &orders);
-    else
+    else if (may_halt)
         has_changed = prepare_first_orders(core, &orders);
-    if (has_changed)
+    if (has_changed || update_replicas(core, &orders))
         (void)core_propose_orders(core, &orders, &index, &term);
 }
 

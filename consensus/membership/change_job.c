@@ -12,7 +12,7 @@
 static const char *verb_text(uint32_t verb)
 {
     static const char *const texts[] = {[MEMBER_ADD_VOTER] = "voter added",
-                                        [MEMBER_ADD_NONVOTER] = "standby added",
+                                        [MEMBER_ADD_NONVOTER] = "non-voter added",
                                         [MEMBER_REMOVE] = "removed",
                                         [MEMBER_DEMOTE] = "demoted to standby"};
     return texts[verb];

@@ -1,6 +1,7 @@
 /* Executes the steps of the running membership change. member_changes.h lists their order. */
 #include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
 #include "consensus/membership/change_job.h"
 #include "consensus/membership/quorum_check.h"
 #include "shared/base/clock.h"
@@ -22,6 +23,25 @@
 
 /* ---- probing the new server ---- */
 
+static int refuse_vote(struct member_changes *changes)
+{
+    return change_job_fail(changes, OC_ECONFLICT,
+                           "%.100s is a replica, which never gets a vote: add it with conductorctl add-nonvoter",
+                           changes->jobs[0].op.id);
+}
+
+/* A leader of an earlier release would take a replica for a standby, so a replica needs LEVEL_REPLICAS. */
+static int check_replica(struct core *core, struct member_changes *changes)
+{
+    char text[TEXT_SIZE];
+    if (changes->jobs[0].op.verb == MEMBER_ADD_VOTER)
+        return refuse_vote(changes);
+    if (core_level(core) >= LEVEL_REPLICAS)
+        return 0;
+    core_explain_level(core, LEVEL_REPLICAS, text);
+    return change_job_fail(changes, OC_EVERSION, "cannot add a replica: %.200s", text);
+}
+
 static int check_hello(struct core *core, struct member_changes *changes, const struct frame_hello *hello)
 {
     struct member_job *job = changes->jobs;
@@ -41,6 +61,9 @@ static int check_hello(struct core *core, struct member_changes *changes, const 
             "server %.100s belongs to another cluster: if that one sequences, add this server there. Only if "
             "not, stop that server and move its storage directory aside",
             hello->name);
+    const int replica_rc = (hello->features & FEATURE_REPLICA) != 0 ? check_replica(core, changes) : 0;
+    if (replica_rc != 0)
+        return replica_rc;
     job->target_id = hello->raft_id;
     job->step = STEP_DECIDE;
     changes->next_poll_ns = 0; /* Continue the job in the next loop iteration. */
@@ -192,6 +215,9 @@ static void on_change(struct core *core, struct log_wait *w, int rc)
 static int submit_change(struct core *core, struct member_changes *changes)
 {
     const struct member_job *job = changes->jobs;
+    /* Automatic changes send no probe, and a server can restart as a replica while it catches up. */
+    if (job->step != STEP_ADD && job->op.verb == MEMBER_ADD_VOTER && core_is_replica(core, job->target_id))
+        return refuse_vote(changes);
     int rc = check_quorum(core, changes);
     if (rc != 0)
         return rc == OC_ENOTYET ? 0 : rc;

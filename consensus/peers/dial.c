@@ -175,6 +175,7 @@ static void on_up(struct conn *c)
         d->peer->refusal[0] = '\0';
     memcpy(d->peer->version, c->hello.version, sizeof d->peer->version);
     d->peer->proposal_level = c->hello.proposal_level;
+    d->peer->features = c->hello.features;
     warn_if_timeouts_differ(d->peer, &c->hello);
     d->peer->received_ms = c->received_ms;
     bool is_restarted = d->nonce && d->nonce != c->hello.process_nonce;

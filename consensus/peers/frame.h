@@ -55,7 +55,10 @@ enum frame_kind {
 
 /* Capability bits that a server announces in its hello, independently of the cluster's feature level. Unknown bits are
  * ignored. */
-enum frame_feature { FEATURE_CALLS = 1 };
+enum frame_feature {
+    FEATURE_CALLS = 1,
+    FEATURE_REPLICA = 2, /* The sender runs with --raft.replica. */
+};
 
 /* The steps of an RPC call that one member forwards to another (consensus/calls/calls.h). The calling member sends the
  * steps up to CALL_STEP_CLOSE, and the called member sends the others. */

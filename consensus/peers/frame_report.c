@@ -163,6 +163,14 @@ static void shadow_fields(struct layout *l, struct shadow_report *r)
     u64(l, &r->is_last_unreadable);
 }
 
+static void hole_fields(struct layout *l, struct hole_report *r)
+{
+    u64(l, &r->first_received);
+    u64(l, &r->last_received);
+    u64(l, &r->missed);
+    u64(l, &r->judged);
+}
+
 void frame_write_report(struct layout *l, const struct frame_report *report)
 {
     struct frame_report r = *report;
@@ -183,6 +191,7 @@ void frame_write_report(struct layout *l, const struct frame_report *report)
     incident_fields(l, &r.report.incident);
     shadow_fields(l, &r.report.shadow);
     u64(l, &r.report.has_published_nothing);
+    hole_fields(l, &r.report.holes);
 }
 
 static void replace_unknown_values(struct msg_status_report *r)
@@ -253,6 +262,9 @@ int frame_get_report(const uint8_t *data, size_t len, struct frame_report *ret)
     end += sizeof ret->report.has_published_nothing;
     if (len >= end)
         u64(&l, &ret->report.has_published_nothing);
+    end += sizeof ret->report.holes;
+    if (len >= end)
+        hole_fields(&l, &ret->report.holes);
     replace_unknown_values(&ret->report);
     ret->valid = valid == 1;
     if (valid > 1 || ret->report.paused > 1 || ret->report.sequencing > 1 || ret->report.health_unknown > 1)

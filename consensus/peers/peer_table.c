@@ -343,6 +343,14 @@ unsigned peers_announced_level(const struct peers *p, uint64_t id)
     return peer != NULL ? peer->proposal_level : 0;
 }
 
+bool peers_announced_replica(const struct peers *p, uint64_t id)
+{
+    const struct peer *peer = peers_find(p, id);
+    if (id == p->self.raft_id)
+        return (p->self.features & FEATURE_REPLICA) != 0;
+    return peer != NULL && (peer->features & FEATURE_REPLICA) != 0;
+}
+
 uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);

@@ -116,6 +116,8 @@ const char *peers_refusal(const struct peers *p, uint64_t id);
 /* Returns the feature level in a member's last hello, or 0 if the member was never connected. `id` may be this server's
  * own. */
 unsigned peers_announced_level(const struct peers *p, uint64_t id);
+/* Returns whether that hello had FEATURE_REPLICA. */
+bool peers_announced_replica(const struct peers *p, uint64_t id);
 /* Returns when data last arrived from a member, or 0 if none has. */
 uint64_t peers_contact_ms(const struct peers *p, uint64_t id);
 /* Returns whether both the control connection and the log connection to a member are up. */

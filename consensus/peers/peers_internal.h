@@ -97,6 +97,7 @@ struct peer {
     uint64_t report_ms, received_ms;
     char version[VERSION_SIZE]; /* The version in the member's last hello on a dialed connection. */
     uint32_t proposal_level;    /* The feature level in the member's last hello, or 0 if it was never connected. */
+    uint32_t features;          /* The feature bits in that hello. */
     bool timeout_warned;
     bool refuses_us;         /* The member refused this server's last dial, or is in another cluster. */
     char refusal[TEXT_SIZE]; /* The last refusal reason that was logged. */

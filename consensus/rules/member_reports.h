@@ -14,6 +14,7 @@ struct member_report {
     const char *address; /* NAME@HOST:PORT, borrowed from the Raft configuration. */
     bool is_self;
     bool is_voter;
+    bool is_replica;
     bool is_placeholder;     /* The member is an initial member that has never started. */
     bool is_recent;          /* The report is at most LIMIT_EVIDENCE_MS old. */
     bool is_head_known;      /* The last report, however old, has an unsafe head or comes from a witness. */

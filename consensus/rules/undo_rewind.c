@@ -49,10 +49,12 @@ void rederivation_update(struct rederivation *r, const struct block_index *index
 
 /* ---- Who may attest ---- */
 
+/* A replica does not count, because it cannot continue the committed chain. If its L1 endpoint were stuck, the voters
+ * could otherwise never return to blocks that L1 has restored. */
 static bool is_any_on_chain(const struct head_input *in)
 {
     for (const struct member_report *m = in->members->of; m < in->members->of + in->members->count; m++)
-        if (member_has_live_node(m) && block_index_has(in->block_index, &m->head))
+        if (!m->is_replica && member_has_live_node(m) && block_index_has(in->block_index, &m->head))
             return true;
     return false;
 }

@@ -134,14 +134,14 @@ static bool is_own_head(const struct payload_input *in)
 
 /* Handles the first block of a cluster, which must lie above every member's unsafe head. For an unreachable member, its
  * last report is used. An initial member that has never started has no report, and is ignored only for block 1, which
- * begins a new chain. */
+ * begins a new chain. A replica builds no blocks, so the cluster does not wait for its report. */
 static void validate_first_block(const struct payload_input *in, struct payload_verdict *v)
 {
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *m = &in->members->of[i];
         if (m->is_on_other_chain)
             continue;
-        const bool needs_no_report = m->is_placeholder && in->block.number == 1;
+        const bool needs_no_report = m->is_replica || (m->is_placeholder && in->block.number == 1);
         if (!m->is_head_known && !needs_no_report) {
             reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                    "there is no unsafe head yet, and not all members have reported theirs. To decide without them, use "

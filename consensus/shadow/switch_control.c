@@ -15,9 +15,11 @@ static void gather_members(const struct core *core, const struct shadow *shadow,
 {
     const struct membership *all = core_membership(core);
     const uint64_t now_ms = clock_mono_ms();
-    in->count = all->count;
     for (unsigned i = 0; i < all->count; i++) {
-        struct switch_member *m = &in->members[i];
+        /* A replica has no Go conductor, and its op-node commits nothing, so no switch waits for it. */
+        if (all->members[i].id != core->raft_id && core_is_replica(core, all->members[i].id))
+            continue;
+        struct switch_member *m = &in->members[in->count++];
         struct msg_status_report report;
         uint64_t age_ms;
         *m = (struct switch_member){.id = all->members[i].id, .is_self = all->members[i].id == core->raft_id};

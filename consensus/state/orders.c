@@ -99,14 +99,33 @@ void orders_enter_phase(struct orders *o, enum control_phase phase, const struct
     o->control = (struct control){.phase = phase, .serial = o->serial, .go_number = o->control.go_number};
 }
 
-bool orders_set_paused_go(struct orders *o, const uint64_t ids[CLUSTER_SERVERS_MAX])
+/* Overwrites a field of `o` that no operator's command sets, and returns whether that has changed it. */
+static bool set_field(struct orders *o, void *field, const void *value, size_t size)
 {
-    if (memcmp(o->control.paused_go_ids, ids, sizeof o->control.paused_go_ids) == 0)
+    if (memcmp(field, value, size) == 0)
         return false;
-    memcpy(o->control.paused_go_ids, ids, sizeof o->control.paused_go_ids);
+    memcpy(field, value, size);
     o->serial++;
     o->last = (struct order_command){.verb = ORDER_VERB_NOOP};
     return true;
+}
+
+bool orders_set_paused_go(struct orders *o, const uint64_t ids[CLUSTER_SERVERS_MAX])
+{
+    return set_field(o, o->control.paused_go_ids, ids, sizeof o->control.paused_go_ids);
+}
+
+bool orders_set_replicas(struct orders *o, const struct orders *wanted)
+{
+    return set_field(o, o->replicas, wanted->replicas, sizeof o->replicas);
+}
+
+bool orders_list_replica(const struct orders *o, const char *name)
+{
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX && o->replicas[i][0] != '\0'; i++)
+        if (strcmp(o->replicas[i], name) == 0)
+            return true;
+    return false;
 }
 
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name)
@@ -136,16 +155,26 @@ static void convert_byte_order(struct orders *o)
     }
 }
 
-size_t orders_bytes(bool has_control)
+enum orders_layout orders_find_layout(const struct orders *o)
 {
-    return has_control ? sizeof(struct orders) : offsetof(struct orders, control);
+    if (o->replicas[0][0] != '\0')
+        return ORDERS_WITH_REPLICAS;
+    return o->control.phase != CONTROL_UNSET ? ORDERS_WITH_CONTROL : ORDERS_PLAIN;
+}
+
+size_t orders_bytes(enum orders_layout layout)
+{
+    static const size_t bytes[] = {[ORDERS_PLAIN] = offsetof(struct orders, control),
+                                   [ORDERS_WITH_CONTROL] = offsetof(struct orders, replicas),
+                                   [ORDERS_WITH_REPLICAS] = sizeof(struct orders)};
+    return bytes[layout];
 }
 
 void orders_write(const struct orders *o, uint8_t *to)
 {
     struct orders stored = *o;
     convert_byte_order(&stored);
-    memcpy(to, &stored, orders_bytes(orders_have_control(o)));
+    memcpy(to, &stored, orders_bytes(orders_find_layout(o)));
 }
 
 #define IS_TERMINATED(text) ((text)[sizeof(text) - 1] == '\0')
@@ -164,21 +193,24 @@ static bool is_valid_command(const struct order_command *command)
     return command->verb < ORDER_VERB_COUNT && IS_TERMINATED(command->by) && IS_TERMINATED(command->text);
 }
 
-static bool is_valid_control(const struct control *control, uint64_t orders_serial)
+static bool has_valid_control(const struct orders *o)
 {
-    return control->phase != CONTROL_UNSET && control->phase < CONTROL_PHASE_COUNT && control->serial != 0 &&
-           control->serial <= orders_serial;
+    static const struct control UNSET;
+    const struct control *control = &o->control;
+    if (control->phase == CONTROL_UNSET)
+        return memcmp(control, &UNSET, sizeof UNSET) == 0 && o->last.verb < ORDER_VERB_TAKE_OVER;
+    return control->phase < CONTROL_PHASE_COUNT && control->serial != 0 && control->serial <= o->serial;
 }
 
-bool orders_read(const uint8_t *from, bool has_control, struct orders *ret)
+bool orders_read(const uint8_t *from, enum orders_layout layout, struct orders *ret)
 {
-    ret->control = (struct control){0};
-    memcpy(ret, from, orders_bytes(has_control));
+    memset(ret, 0, sizeof *ret);
+    memcpy(ret, from, orders_bytes(layout));
     convert_byte_order(ret);
-    if (has_control ? !is_valid_control(&ret->control, ret->serial) : ret->last.verb >= ORDER_VERB_TAKE_OVER)
+    if (orders_find_layout(ret) != layout || !has_valid_control(ret))
         return false;
     for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        if (!IS_TERMINATED(ret->drained[i]))
+        if (!IS_TERMINATED(ret->drained[i]) || !IS_TERMINATED(ret->replicas[i]))
             return false;
     if (ret->serial == 0 || ret->serial == UINT64_MAX)
         return false;

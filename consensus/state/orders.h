@@ -1,5 +1,5 @@
-/* The orders of a cluster: its halt state, its drained members, and whether the Go op-conductor is in charge. Every
- * orders entry in the log holds the complete state, so a snapshot needs only the newest such entry. */
+/* The orders of a cluster: its halt state, its drained members, whether the Go op-conductor is in charge, and its
+ * replicas. Every orders entry in the log holds the complete state, so a snapshot needs only the newest such entry. */
 #ifndef OC_CONSENSUS_STATE_ORDERS_H
 #define OC_CONSENSUS_STATE_ORDERS_H
 
@@ -22,7 +22,7 @@ enum control_phase {
 };
 
 struct control {
-    uint64_t phase;     /* An enum control_phase. With CONTROL_UNSET, the whole struct is zero and is not stored. */
+    uint64_t phase;     /* An enum control_phase. With CONTROL_UNSET, the whole struct is zero. */
     uint64_t serial;    /* The serial number of the orders entry that began the phase. */
     uint64_t go_number; /* The highest block that the Go cluster may have in its log. */
     /* After a hand-back, the Raft IDs of the members that have yet to resume their Go conductor, followed by zeros. */
@@ -39,7 +39,13 @@ struct orders {
     char drained[CLUSTER_SERVERS_MAX][SERVER_ID_SIZE];
     struct order_command last; /* The command that produced this state. */
     struct control control;
+    /* The names of the replicas, followed by zeros. Each replica announces its role when it connects. The list keeps
+     * that known while it is down, so that no rule waits for it even after the other members have restarted. */
+    char replicas[CLUSTER_SERVERS_MAX][SERVER_ID_SIZE];
 };
+
+/* How much of struct orders is stored. Each layout extends the one before it, and needs a higher feature level. */
+enum orders_layout { ORDERS_PLAIN, ORDERS_WITH_CONTROL, ORDERS_WITH_REPLICAS };
 
 enum order_effect { ORDER_APPLIED, ORDER_REDUNDANT, ORDER_INVALID };
 
@@ -48,18 +54,18 @@ enum order_effect orders_apply(struct orders *o, const struct order_command *ord
 void orders_enter_phase(struct orders *o, enum control_phase phase, const struct order_command *command);
 /* Replaces control.paused_go_ids, and returns whether that has changed the orders. */
 bool orders_set_paused_go(struct orders *o, const uint64_t ids[CLUSTER_SERVERS_MAX]);
+/* Replaces the list of replicas with that of `wanted`, and returns whether that has changed the orders. */
+bool orders_set_replicas(struct orders *o, const struct orders *wanted);
+bool orders_list_replica(const struct orders *o, const char *name);
 bool orders_is_drained(const struct orders *o, const char *name);
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name);
 
-/* Returns the size of encoded orders. Those with `control` need LEVEL_SHADOW. */
-size_t orders_bytes(bool has_control);
-static inline bool orders_have_control(const struct orders *o)
-{
-    return o->control.phase != CONTROL_UNSET;
-}
+/* Returns the shortest layout that holds these orders. */
+enum orders_layout orders_find_layout(const struct orders *o);
+size_t orders_bytes(enum orders_layout layout);
 /* Encodes the orders for a log entry. The layout is that of the struct, with little-endian integers. */
 void orders_write(const struct orders *o, uint8_t *to);
 /* Decodes the orders, and returns false if they are invalid. The bytes may come from another member. */
-bool orders_read(const uint8_t *from, bool has_control, struct orders *ret);
+bool orders_read(const uint8_t *from, enum orders_layout layout, struct orders *ret);
 
 #endif

@@ -47,8 +47,22 @@ unsigned proposal_kind_level(enum proposal_kind kind)
         return LEVEL_ORDERS;
     case PROPOSAL_SHADOW_ORDERS:
         return LEVEL_SHADOW;
+    case PROPOSAL_REPLICA_ORDERS:
+        return LEVEL_REPLICAS;
     }
     return UINT_MAX;
+}
+
+enum proposal_kind proposal_kind_of_orders(const struct orders *orders)
+{
+    return (enum proposal_kind)(PROPOSAL_ORDERS + orders_find_layout(orders));
+}
+
+_Static_assert(PROPOSAL_ORDERS + ORDERS_WITH_REPLICAS == PROPOSAL_REPLICA_ORDERS, "each layout has its kind");
+
+static enum orders_layout layout_of(enum proposal_kind kind)
+{
+    return (enum orders_layout)(kind - PROPOSAL_ORDERS);
 }
 
 struct entry *proposal_entry_new(size_t record_len)
@@ -73,7 +87,7 @@ struct entry *proposal_entry_new_bare(enum proposal_kind kind)
 
 struct entry *proposal_entry_new_orders(const struct orders *orders)
 {
-    struct entry *e = proposal_entry_new(orders_bytes(orders_have_control(orders)));
+    struct entry *e = proposal_entry_new(orders_bytes(orders_find_layout(orders)));
     if (e != NULL)
         orders_write(orders, proposal_entry_record(e));
     return e;
@@ -187,8 +201,9 @@ static bool is_consistent(const struct proposal *p)
         return p->record_len == body_len(p->kind) && p->expected_valid && block_id_equal(&p->block, &p->expected);
     case PROPOSAL_ORDERS:
     case PROPOSAL_SHADOW_ORDERS:
-        return p->record_len == orders_bytes(p->kind == PROPOSAL_SHADOW_ORDERS) && !p->expected_valid &&
-               !p->has_marks && block_id_equal(&p->block, &p->expected);
+    case PROPOSAL_REPLICA_ORDERS:
+        return p->record_len == orders_bytes(layout_of(p->kind)) && !p->expected_valid && !p->has_marks &&
+               block_id_equal(&p->block, &p->expected);
     default:
         return false;
     }
@@ -237,7 +252,7 @@ int proposal_decode(const uint8_t *data, size_t len, struct proposal *ret_propos
     p.record_len -= body_len(p.kind);
     if (proposal_is_orders(p.kind)) {
         struct orders orders;
-        if (!orders_read(data + sizeof h, p.kind == PROPOSAL_SHADOW_ORDERS, &orders))
+        if (!orders_read(data + sizeof h, layout_of(p.kind), &orders))
             return OC_ECORRUPT;
         p.record_len = 0;
     }
@@ -304,7 +319,7 @@ bool proposal_read_orders(struct entry *e, struct orders *ret_orders)
 {
     struct proposal p;
     return proposal_is_orders(peek_header(e).kind) && proposal_decode(entry_payload(e), entry_len(e), &p) == 0 &&
-           orders_read(proposal_entry_record(e), p.kind == PROPOSAL_SHADOW_ORDERS, ret_orders);
+           orders_read(proposal_entry_record(e), layout_of(p.kind), ret_orders);
 }
 
 bool proposal_is_too_new(const uint8_t *data, size_t len, char ret_text[TEXT_SIZE])

@@ -36,13 +36,17 @@ enum proposal_kind {
     PROPOSAL_ORDERS,       /* Stores the halt and drain state, whatever the head is. */
     /* The same, with the phase of shadow mode. In phase CONTROL_GO, the entry also drops all blocks. */
     PROPOSAL_SHADOW_ORDERS,
+    PROPOSAL_REPLICA_ORDERS, /* The same, with the names of the replicas. The phase may be CONTROL_UNSET. */
 };
-#define PROPOSAL_KIND_HIGHEST PROPOSAL_SHADOW_ORDERS
+#define PROPOSAL_KIND_HIGHEST PROPOSAL_REPLICA_ORDERS
 
 static inline bool proposal_is_orders(unsigned kind)
 {
-    return kind == PROPOSAL_ORDERS || kind == PROPOSAL_SHADOW_ORDERS;
+    return kind >= PROPOSAL_ORDERS && kind <= PROPOSAL_REPLICA_ORDERS;
 }
+
+/* Returns the kind with the lowest feature level that can hold these orders. */
+enum proposal_kind proposal_kind_of_orders(const struct orders *orders);
 
 /* Returns the feature level that all members must support before this kind is proposed (level.h). */
 unsigned proposal_kind_level(enum proposal_kind kind);
@@ -74,7 +78,7 @@ struct proposal {
 struct entry *proposal_entry_new(size_t record_len);
 /* Allocates an entry for a kind of proposal that has no payload record. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_bare(enum proposal_kind kind);
-/* Allocates an entry for orders of either kind, and writes its body. Returns NULL if out of memory. */
+/* Allocates an entry for orders of any kind, and writes its body. Returns NULL if out of memory. */
 struct entry *proposal_entry_new_orders(const struct orders *orders);
 uint8_t *proposal_entry_record(struct entry *e);
 size_t proposal_entry_record_len(const struct entry *e);

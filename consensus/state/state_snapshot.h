@@ -6,7 +6,7 @@
 #include "consensus/entries/snapshot.h"
 #include "consensus/state/state_machine.h"
 
-#define STATE_SNAPSHOT_VERSION 6 /* From version 3 on, a snapshot's version equals its feature level. */
+#define STATE_SNAPSHOT_VERSION 7 /* From version 3 on, a snapshot's version equals its feature level. */
 /* The snapshot version that is written below feature level 3. Such a snapshot holds all payloads of the window. */
 #define STATE_SNAPSHOT_VERSION_WITHOUT_INDEX 2
 

@@ -99,7 +99,8 @@ static enum health_reason check_boost(const struct config_healthd *config, const
 
 static void check_peers(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
 {
-    if (!f->peers.ok)
+    /* A replica may need no peers. Its op-node can then run without P2P, in which case the call fails. */
+    if (!f->peers.ok && config->min_peer_count > 0)
         fail(v, HEALTH_NODE_UNREACHABLE, "opp2p_peerStats: %s", f->peers.text);
     else if (f->peer_count < config->min_peer_count)
         fail(v, HEALTH_PEERS, "%llu peers are connected, fewer than %llu", (unsigned long long)f->peer_count,

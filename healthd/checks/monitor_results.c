@@ -265,8 +265,8 @@ static void plan_recheck(struct monitor *m, uint64_t now_ns)
 {
     const struct msg_health *h = &m->page.last;
     const bool is_faultless = h->healthy && h->is_identified && h->el_syncing != NODE_YES &&
-                              h->conductor_enabled == NODE_YES && h->client.fault == CLIENT_FAULT_NONE &&
-                              h->client.needs_from == 0;
+                              (h->conductor_enabled == NODE_YES || m->config->is_replica != 0) &&
+                              h->client.fault == CLIENT_FAULT_NONE && h->client.needs_from == 0;
     m->rechecks = is_faultless ? 0 : m->rechecks + 1;
     const uint64_t pause_ms = limit_backoff_ms(m->rechecks, LIMIT_RECHECK_FIRST_MS, LIMIT_RECHECK_MAX_MS);
     if (!is_faultless)

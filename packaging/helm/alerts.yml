@@ -240,7 +240,7 @@ groups:
           runbook: docs/runbooks.md#opconductorreorgunproven
 
       - alert: OpConductorOnOrphanedBlocks
-        expr: max by (job) (op_conductor_node_on_orphaned_blocks) > 0
+        expr: max by (job) (op_conductor_node_on_orphaned_blocks unless op_conductor_replica == 1) > 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -100,7 +100,7 @@ bool preflight_has_other_ready(const struct conductor_status *status, const char
 /* Returns whether the member would immediately transfer leadership away again if it received it. */
 static bool declines_leadership(const struct member_status *m, enum ready_reason readiness)
 {
-    return m->is_drained || readiness == READY_STOPPED || readiness == READY_WITNESS;
+    return m->is_drained || m->is_replica || readiness == READY_STOPPED || readiness == READY_WITNESS;
 }
 
 bool preflight_is_disabled(const struct member_status *m, enum ready_reason readiness)

@@ -46,7 +46,7 @@ static void check_failover_targets(struct doctor_report *r, const struct conduct
     unsigned ready = 0;
     const struct member_status *last_ready = NULL;
     FOR_EACH_MEMBER (m, s) {
-        if (!m->is_voter || !m->is_current)
+        if (!m->is_voter || !m->is_current || m->is_replica)
             continue;
         /* A member with a hung op-node counts as ready here. The hang has its own finding, and should not be reported
          * again as a missing failover target. */
@@ -236,4 +236,5 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     doctor_check_connections(r, s);
     doctor_check_members(r, s);
     doctor_check_non_voters(r, s);
+    doctor_check_replicas(r, s);
 }

@@ -49,7 +49,7 @@ static void check_shared_op_node(struct doctor_report *r, const struct conductor
 {
     char others[NAMES_SIZE] = "";
     FOR_EACH_MEMBER (other, s) {
-        if (other == m || !other->is_current || m->op_node_id[0] == '\0' ||
+        if (other == m || !other->is_current || member_is_other_replica(other) || m->op_node_id[0] == '\0' ||
             strcmp(other->op_node_id, m->op_node_id) != 0)
             continue;
         if (other < m)
@@ -125,7 +125,7 @@ static void check_attesting_voters(struct doctor_report *r, const struct conduct
 void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s) {
-        if (!m->is_current)
+        if (!m->is_current || member_is_other_replica(m))
             continue;
         check_chain(r, s, m);
         check_shared_op_node(r, s, m);

@@ -101,6 +101,6 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s)
     check_l1_heads(r, s);
     FOR_EACH_MEMBER (m, s)
         /* An op-node on another chain is skipped, because check_evidence.c reports it. */
-        if (m->is_forked && m->readiness != READY_OTHER_CHAIN)
+        if (m->is_forked && m->readiness != READY_OTHER_CHAIN && !member_is_other_replica(m))
             report_fork(r, s, m);
 }

@@ -29,7 +29,7 @@ void doctor_check_connections(struct doctor_report *r, const struct conductor_st
 {
     FOR_EACH_MEMBER (m, s) {
         char absence[MEMBER_ABSENCE_SIZE];
-        if (m->is_reachable)
+        if (m->is_reachable || member_is_other_replica(m))
             continue;
         member_describe_absence(m, absence);
         doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m), "%s at %s is %s%s%s", m->id,
@@ -97,7 +97,8 @@ static void check_lag(struct doctor_report *r, const struct conductor_status *s,
     if (m->is_leader && m->is_sequencing && m->readiness == READY_OK)
         return;
     FOR_EACH_MEMBER (other, s)
-        if (other->is_current && other->readiness != READY_OTHER_BRANCH && other->readiness != READY_OTHER_CHAIN)
+        if (other->is_current && !other->is_replica && other->readiness != READY_OTHER_BRANCH &&
+            other->readiness != READY_OTHER_CHAIN)
             highest = max_u64(highest, other->unsafe_head.number);
     if (m->unsafe_head.number + DOCTOR_LAG_BLOCKS >= highest)
         return;
@@ -142,7 +143,8 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s)
-        check_member(r, s, m);
+        if (!member_is_other_replica(m))
+            check_member(r, s, m);
 }
 
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)
@@ -152,7 +154,7 @@ void doctor_check_disks(struct doctor_report *r, const struct conductor_status *
     if (pace.election_ms == 0)
         return;
     FOR_EACH_MEMBER (m, s) {
-        const uint64_t reported_ms = m->is_current ? m->disk_ms : 0;
+        const uint64_t reported_ms = m->is_current && !member_is_other_replica(m) ? m->disk_ms : 0;
         const uint64_t disk_ms = m->is_self ? s->disk_ms : reported_ms;
         if (disk_ms >= LIMIT_DISK_HANG_MS)
             doctor_add(r, DOCTOR_ERROR, FINDING_DISK_HANGS,

@@ -125,14 +125,16 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
         return;
     }
     check_health(r, s);
-    if (s->conductor_enabled == NODE_NO)
+    if (s->conductor_enabled == NODE_NO && !s->is_replica)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_DISABLED,
                    "start op-node with --conductor.enabled=true --conductor.rpc=URL (of this conductor) "
                    "--sequencer.enabled --sequencer.stopped",
                    "op-node runs without its conductor, so it would gossip blocks that the cluster has not committed");
     if (s->el_syncing == NODE_YES)
         doctor_add(r, DOCTOR_WARNING, FINDING_EL_SYNCING,
-                   "wait: this node cannot take over until the sync has finished", "the execution client is syncing");
+                   s->is_replica ? "wait until the sync has finished"
+                                 : "wait: this node cannot take over until the sync has finished",
+                   "the execution client is syncing");
     if (s->sequencer_active == NODE_YES && !s->is_leader && !s->is_overridden && s->shadow.mode == SHADOW_OFF &&
         !expected_other_conductor(s))
         doctor_add(r, DOCTOR_ERROR, FINDING_FOLLOWER_SEQUENCING,
@@ -191,7 +193,8 @@ static void check_operator_mode(struct doctor_report *r, const struct conductor_
     else if (s->is_paused && s->halt.kind != HALT_PAUSED && s->non_member_reason == REASON_NONE &&
              s->readiness != READY_SPLIT_BRAIN && !expected_other_conductor(s))
         doctor_add(r, DOCTOR_WARNING, FINDING_PAUSED, "to end the pause, run conductorctl unpause",
-                   "this conductor is paused: it neither starts nor stops the sequencer");
+                   "this conductor is paused: it %s",
+                   s->is_replica ? "gives op-node no missing blocks" : "neither starts nor stops the sequencer");
     if (s->is_overridden)
         doctor_add(r, DOCTOR_ERROR, FINDING_OVERRIDDEN,
                    "run conductorctl override false as soon as the quorum is restored",

@@ -7,7 +7,7 @@
 
 static bool can_take_over(const struct conductor_status *s, const struct member_status *m)
 {
-    return m->is_current && !m->is_drained && expected_ready(s, m);
+    return m->is_current && !m->is_drained && !m->is_replica && expected_ready(s, m);
 }
 
 static const struct member_status *find_non_voter(const struct conductor_status *s, bool may_be_witness)
@@ -53,7 +53,7 @@ static void report_slow_non_voters(struct doctor_report *r, const struct conduct
                                    const struct member_status *failed)
 {
     FOR_EACH_MEMBER (m, s)
-        if (m->is_catching_up && m->is_current && !m->is_drained)
+        if (m->is_catching_up && m->is_current && !m->is_drained && !m->is_replica)
             doctor_add(
                 r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY,
                 "wait if it has just joined or restarted. Otherwise its disk or its link to the leader is too slow",

@@ -51,7 +51,7 @@ static void check_absent_shadows(struct doctor_report *r, const struct conductor
         fix = "start our conductor there. If it is down and will stay down, stop the Go conductor there too, provided "
               "that Go keeps its quorum";
     FOR_EACH_MEMBER (m, s)
-        if (!m->is_reachable && m->readiness != READY_WITNESS)
+        if (!m->is_reachable && m->readiness != READY_WITNESS && !m->is_replica)
             doctor_add(r, DOCTOR_WARNING, FINDING_SHADOW_DOWN, fix,
                        "our conductor on %s does not answer. If it is down, Go's failover is at risk: Go can still "
                        "elect that node, whose op-node cannot sequence, and the chain then stalls",
@@ -81,7 +81,7 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
         doctor_add(r, DOCTOR_WARNING, FINDING_GO_UNREACHABLE,
                    "start the Go conductor on the port that --shadow.go-rpc names",
                    "this node cannot forward calls to its Go conductor (%s)", s->shadow.go_error);
-    if (!s->shadow.is_configured && s->readiness != READY_WITNESS)
+    if (!s->shadow.is_configured && s->readiness != READY_WITNESS && !s->is_replica)
         doctor_add(r, DOCTOR_ERROR, FINDING_GO_UNREACHABLE, "restart this conductor with --shadow.go-rpc",
                    "this node does not know its Go conductor, so an op-node that uses its RPC port cannot sequence");
     FOR_EACH_MEMBER (m, s)

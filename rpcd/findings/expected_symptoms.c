@@ -6,7 +6,7 @@ struct sequencer_counts expected_count_sequencers(const struct conductor_status 
 {
     struct sequencer_counts count = {0};
     FOR_EACH_MEMBER (m, s) {
-        if (!m->is_voter || m->readiness == READY_WITNESS)
+        if (!m->is_voter || m->is_replica || m->readiness == READY_WITNESS)
             continue;
         if (m->is_drained) {
             count.drained++;
@@ -109,7 +109,7 @@ bool expected_ready(const struct conductor_status *s, const struct member_status
     }
     if (m->readiness == READY_PAUSED)
         return s->halt.kind == HALT_PAUSED;
-    return m->readiness == READY_OK || m->readiness == READY_DRAINED;
+    return m->readiness == READY_OK || m->readiness == READY_DRAINED || m->readiness == READY_REPLICA;
 }
 
 bool expected_outdated_heads(const struct member_status *m)

@@ -91,6 +91,7 @@ void doctor_check_recovery(struct doctor_report *r, const struct conductor_statu
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_connections(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_replicas(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s);
 /* Returns whether the node is a member of a cluster, and adds a finding if it is not. */
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s);

@@ -34,7 +34,7 @@ struct member_state verdict_member_state(const struct conductor_status *s, const
 {
     const enum ready_reason own = effective_readiness(m);
     const bool lacks_lease = s->is_leader && !s->has_lease && !s->is_transferring;
-    const bool looks_ready = own == READY_OK || own == READY_WITNESS;
+    const bool looks_ready = own == READY_OK || own == READY_WITNESS || own == READY_REPLICA;
     if (!m->is_reachable)
         return (struct member_state){"unreachable", "unreachable", true};
     if (looks_ready && (s->working_voters < s->quorum || lacks_lease))

@@ -156,6 +156,9 @@ static void put_stalls(struct text *out, const struct page_supervisor *p)
               "Length of the last stall that this node ended; 0 if there was none.", (double)p->last_stall_us / 1e6);
     metrics_put_head(out, name, "histogram", "Length of stalls. Each is counted by the member that ended it.");
     histogram_put(&stalls, &buckets_of_stalls, out, name, "");
+    put_counter(out, "op_conductor_holes_total",
+                "Runs of committed blocks that no follower received by gossip. Each is counted by one leader.",
+                p->holes_total);
 }
 
 /* Reads a worker's CPU and memory usage. Returns false if the worker is not running. */
@@ -276,10 +279,11 @@ static void put_raft(struct text *out, const struct page_consensus *p)
                       p->refused.number);
     uint64_t forked = 0;
     for (uint64_t i = 0; i < p->server_count; i++)
-        if (heads_are_forked(p, &p->servers[i]))
+        if (heads_are_forked(p, &p->servers[i]) && !page_server_only_follows(&p->servers[i]))
             forked++;
     metrics_put_gauge(out, "op_conductor_forked_members",
-                      "Members whose op-node is on a different branch from the leader's.", forked);
+                      "Members, other than replicas, whose op-node is on a different branch from the leader's.",
+                      forked);
     metrics_put_head(out, "op_conductor_peer_contact_age_seconds", "gauge",
                      "Time since the last message from a member.");
     for (uint64_t i = 0; i < p->server_count; i++)
@@ -339,6 +343,7 @@ static void put_role(struct text *out, const struct page_consensus *p, const str
     const bool is_following = leader != &no_member && leader != self;
     metrics_put_gauge(out, "op_conductor_ready", "1 while this node is a voter that is ready to sequence.",
                       supervisor->ready_reason == READY_OK && self->suffrage == SUFFRAGE_VOTER);
+    metrics_put_gauge(out, "op_conductor_replica", "1 if this node is a replica.", supervisor->is_replica != 0);
     metrics_put_gauge(out, "op_conductor_following",
                       "1 while this node follows a leader and receives its status reports.", is_following);
     metrics_put_gauge(out, "op_conductor_following_sequencer", "1 while this node follows a leader that is sequencing.",

@@ -52,6 +52,8 @@ const char *member_suffrage(const struct member_status *m)
 {
     static const char *const names[] = {
         [SUFFRAGE_VOTER] = "voter", [SUFFRAGE_NONVOTER] = "standby", [SUFFRAGE_STAGING] = "joining"};
+    if (m->is_replica && !m->is_voter)
+        return "replica";
     return m->suffrage < sizeof names / sizeof names[0] ? names[m->suffrage] : "unknown";
 }
 

@@ -42,7 +42,7 @@ struct member_status {
     uint64_t suffrage, level;
     uint64_t contact_age_ms; /* The time since the member's last message, or STATUS_NEVER. */
     bool exists;             /* False only in the all-empty entry that member_find returns for an unknown name. */
-    bool is_self, is_leader, is_voter, is_drained, is_awaited, is_forked, is_reachable;
+    bool is_self, is_leader, is_voter, is_replica, is_drained, is_awaited, is_forked, is_reachable;
     bool is_catching_up; /* The member has no vote, and cannot be promoted yet. Only the leader reports this. */
     bool has_report;
     bool is_current; /* The member is reachable, and its last status report is recent. */
@@ -56,7 +56,8 @@ struct member_status {
     uint32_t failing; /* The HEALTH_BIT of each failing health check. */
     const char *readiness_name, *op_node_id;
     uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks, gossip_misses, applied_index;
-    uint64_t clock_ms; /* The member's wall clock at the moment when the status was produced, or 0 if unknown. */
+    uint64_t last_received; /* The newest block that op-node got without a replay, or 0 before release 0.5.0. */
+    uint64_t clock_ms;      /* The member's wall clock at the moment when the status was produced, or 0 if unknown. */
     struct status_block unsafe_head;
     struct status_chain chain;
     struct {
@@ -112,7 +113,8 @@ struct conductor_status {
     const char *node, *version, *readiness_name, *wait_name, *wait_text;
     enum ready_reason readiness;
     enum wait_reason wait; /* WAIT_REASON_COUNT if this release does not know the wait reason. */
-    bool is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate, expires_with_ca;
+    bool is_replica, is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate, expires_with_ca;
+    uint64_t last_block_age_ms; /* The time since the last block, including a halt, or 0 if there is none. */
     uint64_t certificate_expires_s, rpc_certificate_expires_s, last_takeover_wall_ms;
     unsigned process_count;
     struct status_process processes[STATUS_PROCESSES_MAX];
@@ -196,6 +198,13 @@ struct conductor_status {
 
 #define FOR_EACH_MEMBER(m, status)                                                                                     \
     for (const struct member_status *(m) = (status)->members; (m) < (status)->members + (status)->member_count; (m)++)
+
+/* Returns whether the member is a replica without a vote, and not the node that sent the status. Its faults concern
+ * neither the chain nor that node. */
+static inline bool member_is_other_replica(const struct member_status *m)
+{
+    return m->is_replica && !m->is_voter && !m->is_self;
+}
 
 /* Decodes a result of conductor_status. *ret borrows `json`, and this function replaces the control characters in the
  * strings of `json`. If `json` is NULL, ret->has_answered is false. */

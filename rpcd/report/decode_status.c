@@ -116,6 +116,7 @@ static void decode_failover(struct conductor_status *s, const cJSON *json, struc
     m->is_suspected = flag(s, json, "suspected");
     m->has_published_nothing = flag(s, json, "unpublished") || m->is_suspected;
     m->gossip_misses = number(s, json, "misses");
+    m->last_received = number(s, json, "last_received");
     m->attempt = status_value_of(NAMES_OF_ATTEMPT, text(s, json, "attempt"), ATTEMPT_RESULT_COUNT);
     m->has_no_peers = flag(s, json, "no_peers");
     m->lacks_quorum = flag(s, json, "lacks_quorum");
@@ -160,6 +161,7 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     m->suffrage = number(s, json, "suffrage");
     m->level = number(s, json, "level");
     m->is_drained = flag(s, json, "drained");
+    m->is_replica = flag(s, json, "replica");
     m->is_awaited = flag(s, json, "awaited");
     m->is_catching_up = flag(s, json, "catching_up");
     m->is_forked = flag(s, json, "forked");
@@ -223,6 +225,7 @@ static void decode_conductor(struct conductor_status *s, const cJSON *json)
     s->is_paused = flag(s, json, "paused");
     s->is_stopped = flag(s, json, "stopped");
     s->is_overridden = flag(s, json, "overridden");
+    s->is_replica = flag(s, json, "replica");
     s->has_unusable_certificate = flag(s, json, "certificates_refused");
     s->certificate_expires_s = number(s, json, "certificate_expires_s");
     s->expires_with_ca = flag(s, json, "certificate_expires_with_ca");
@@ -296,6 +299,7 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
     s->leader_addr = text(s, leader, "addr");
     s->has_leader = s->leader_id[0] != '\0';
     s->is_leader = s->has_leader && strcmp(s->leader_id, s->node) == 0;
+    s->last_block_age_ms = number(s, json, "last_block_age_ms");
     s->has_lease = flag(s, json, "leader_ready");
     s->is_transferring = flag(s, json, "transferring");
     s->role_name = text(s, json, "role");

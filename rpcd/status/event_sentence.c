@@ -247,6 +247,12 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
     case RECORDED_STALL:
         describe_stall(r, ret, size);
         return;
+    case RECORDED_HOLE:
+        snprintf(ret, size,
+                 "no follower received block %" PRIu64 " by gossip, so nodes without a conductor stall until they get "
+                 "it from an execution peer or from L1",
+                 r->count);
+        return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");
         return;

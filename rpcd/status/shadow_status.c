@@ -11,11 +11,20 @@
 #include <string.h>
 
 #define FOR_EACH_SERVER(s, p)                                                                                          \
-    for (const struct page_server *(s) = (p)->servers; (s) < (p)->servers + (p)->server_count; (s)++)
+    for (const struct page_server *(s) = skip_replicas(p, (p)->servers); (s) != NULL; (s) = skip_replicas(p, (s) + 1))
 #define TOKENLESS_RECENT_MS 60000
 /* The block time of the fastest chains. The rollup config cannot tell, because it counts in seconds. */
 #define BLOCK_TIME_MIN_MS 200
 #define OBSTACLE(...) (snprintf(ret_text, TEXT_SIZE, __VA_ARGS__), true)
+
+/* Replicas have no part in shadow mode. Returns the first other member from `s` on, or NULL. */
+static const struct page_server *skip_replicas(const struct page_consensus *p, const struct page_server *s)
+{
+    for (; s < p->servers + p->server_count; s++)
+        if (s->is_replica == 0)
+            return s;
+    return NULL;
+}
 
 static bool is_current(const struct page_server *s)
 {
@@ -204,6 +213,6 @@ void shadow_put_json(const struct status *s, const struct page_consensus *p, str
     text_put(out, ",\"tokenless_calls\":%s,\"members\":[",
              tokenless_ms != 0 && clock_mono_ms() < tokenless_ms + TOKENLESS_RECENT_MS ? "true" : "false");
     FOR_EACH_SERVER (server, p)
-        put_member(server, server == p->servers, out);
+        put_member(server, server == skip_replicas(p, p->servers), out);
     text_put(out, "]}");
 }

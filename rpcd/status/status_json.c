@@ -109,6 +109,7 @@ static void put_failover(struct text *o, const struct page_consensus *p, const s
              bool_text(f->suspected_term != 0), f->empty_blocks);
     text_put(o, ",\"unpublished\":%s,\"misses\":%u", bool_text(s->report.has_published_nothing != 0),
              s->report.attempt.misses);
+    text_put(o, ",\"last_received\":%" PRIu64, s->report.holes.last_received);
     const bool has_rounds = attempt_report_is_sent(&s->report.attempt);
     text_put(o, ",\"attempt\":\"%s\",\"no_peers\":%s,\"lacks_quorum\":%s}",
              has_rounds ? status_name_of(NAMES_OF_ATTEMPT, heads_attempt(p, s)) : "unknown",
@@ -153,7 +154,8 @@ static void put_servers(struct text *o, const struct page_consensus *p)
         put_server(o, s, i == 0);
         text_put(o, ",\"connected\":%s,\"reachable\":%s", bool_text(s->is_connected != 0),
                  bool_text(member_counts_as_reachable(s->is_connected != 0, s->contact_age_ms)));
-        text_put(o, ",\"catching_up\":%s", bool_text(s->is_catching_up != 0));
+        text_put(o, ",\"catching_up\":%s,\"replica\":%s", bool_text(s->is_catching_up != 0),
+                 bool_text(s->is_replica != 0));
         text_put(o, ",\"drained\":%s,\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->is_drained != 0),
                  bool_text(s->may_have_lost_tail != 0), bool_text(heads_are_forked(p, s)));
         if (s->contact_age_ms == UINT64_MAX)
@@ -180,7 +182,8 @@ bool status_put_membership(const struct status *s, struct text *out)
     text_put(out, "{\"servers\":[");
     for (uint64_t i = 0; i < page.server_count; i++) {
         put_server(out, &page.servers[i], i == 0);
-        text_put(out, "}");
+        /* Without replicas, the result is exactly that of the Go op-conductor. */
+        text_put(out, "%s}", page.servers[i].is_replica != 0 ? ",\"replica\":true" : "");
     }
     text_put(out, "],\"version\":%" PRIu64 "}", page.membership_version);
     return true;
@@ -363,6 +366,7 @@ void status_put_json(const struct status *s, struct text *out)
     text_add_json(out, s->config->server_id);
     text_put(out, ",\"version\":");
     text_add_json(out, s->config->version);
+    text_put(out, ",\"replica\":%s", bool_text(supervisor.is_replica != 0));
     put_supervisor(out, &supervisor, has_supervisor, halt);
     put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health, supervisor.healthy != 0);

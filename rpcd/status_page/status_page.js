@@ -57,8 +57,8 @@
     const cutOff = reason === 'no_quorum' || reason === 'no_leader';
     const runs = heard && !cutOff && record !== null && record.sequencing && !waits && !status.stall_ms;
     const state = member.drained && reason !== 'drained' ? label + ', drained' : label;
-    const level = !heard || cutOff ? 'bad' : !member.drained && (reason === 'ready' || reason === 'witness') && (runs || !leads) ? 'good' : 'warn';
-    const role = leads ? runs ? 'leader, sequencing' : status.halt ? 'leader, halted' : waits ? 'leader, waiting' : status.stall_ms ? 'leader, stalled' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : 'standby';
+    const level = !heard || cutOff ? member.replica && member.suffrage !== 0 ? 'warn' : 'bad' : !member.drained && ['ready', 'witness', 'replica'].includes(reason) && (runs || !leads) ? 'good' : 'warn';
+    const role = leads ? runs ? 'leader, sequencing' : status.halt ? 'leader, halted' : waits ? 'leader, waiting' : status.stall_ms ? 'leader, stalled' : 'leader, not sequencing' : member.suffrage === 0 ? 'voter' : member.replica ? 'replica' : 'standby';
     const lag = member.forked ? 'another branch' : behind === null ? '' : behind === 0 ? 'none' : count(behind) + ' behind';
     return { member, heard, leads, head, safe, behind, reason, state, cutOff, level, runs, role, lag };
   }
@@ -139,7 +139,7 @@
       const node = picture.nodes.get(d.member.id);
       set(node.g, { class: ['node', d.level, d.leads ? 'leader' : '', d.leads ? d.runs ? 'busy' : 'idle' : '', d.member.suffrage === 0 ? '' : 'standby', d.member.drained ? 'drained' : ''].join(' ') });
       say(node.lag, markOf(d));
-      const state = d.leads ? d.reason === 'ready' ? d.role : 'leader, ' + d.state : d.member.suffrage === 0 ? d.state : d.state + ', standby';
+      const state = d.leads ? d.reason === 'ready' ? d.role : 'leader, ' + d.state : d.member.suffrage === 0 ? d.state : d.state + ', ' + d.role;
       showLabel(node, d.member.id + (d.member.id === self ? ' •' : ''), state, d.head === null ? 'no head known' : count(d.head));
       say(node.tip, d.member.id + ', ' + d.role + ', ' + d.state + ', ' + d.member.addr);
       const drawn = from && !d.leads;
@@ -294,6 +294,7 @@
     if (e.kind === 'health' || e.kind === 'ready') return e.code === 0 ? 'good' : 'warn';
     if (e.kind === 'sequencer_start' || e.kind === 'sequencer_adopt') return e.code === 0 ? 'good' : 'bad';
     if (e.kind === 'transfer' || e.kind === 'taken_over' || e.kind === 'operator') return e.code === 0 ? '' : 'bad';
+    if (e.kind === 'hole') return 'warn';
     if (e.kind === 'stall') return e.subject === 'ongoing' ? 'bad' : 'warn';
     if (e.kind === 'contact') return e.code === 1 ? 'good' : 'warn';
     return e.kind === 'unsafe_head' ? 'warn' : e.kind === 'started' ? 'good' : '';

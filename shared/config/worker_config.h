@@ -57,8 +57,9 @@ struct config_consensus {
     uint64_t trailing_logs;
     uint64_t window_payloads;
     uint64_t window_bytes;
-    uint64_t retention_cap_bytes;    /* The retention cap, from --raft.keep-bytes. */
-    uint64_t has_go_conductor;       /* --shadow.go-rpc is set. */
+    uint64_t retention_cap_bytes; /* The retention cap, from --raft.keep-bytes. */
+    uint64_t has_go_conductor;    /* --shadow.go-rpc is set. */
+    uint64_t is_replica;
     uint64_t max_level;              /* The highest feature level to use, or 0 for no limit. */
     uint64_t replace_voter_after_ms; /* The value of --raft.replace-voter-after, or 0 for never. */
     uint32_t auto_rejoin;
@@ -99,6 +100,7 @@ struct config_healthd {
     uint32_t node_managed;
     uint32_t has_go_conductor; /* --shadow.go-rpc is set. */
     uint32_t is_witness;       /* This node is a witness, so healthd has no op-node to check and polls only L1. */
+    uint64_t is_replica;       /* This node is a replica, whose op-node does not use a conductor. */
     uint32_t node_kind;        /* The enum client_kind from --node.kind. */
 };
 

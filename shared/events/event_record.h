@@ -47,7 +47,8 @@
  *                 names the caller.
  *   STALL         No block followed `head` for `duration_us`. `subject` is "ended", "halted" if a halt ended the stall,
  *                 or "ongoing". `text` is the cause, and `detail` the name of the cause. `code` is 1 if the duration
- *                 is estimated from the block's timestamp. */
+ *                 is estimated from the block's timestamp.
+ *   HOLE          No follower has received the block with the number `count` by gossip. */
 #define EVENT_KINDS(X)                                                                                                 \
     X(STARTED, "started")                                                                                              \
     X(STOPPING, "stopping")                                                                                            \
@@ -71,7 +72,8 @@
     X(CONTACT, "contact")                                                                                              \
     X(REPAIR, "repair")                                                                                                \
     X(ORDER, "order")                                                                                                  \
-    X(STALL, "stall")
+    X(STALL, "stall")                                                                                                  \
+    X(HOLE, "hole")
 
 enum event_kind {
     RECORDED_NONE,

@@ -8,6 +8,7 @@
 
 #define WHO_SIZE 128 /* The size of a readable description of who made a request. */
 #define HALT_REASON_SIZE 256
+#define REPLICA_LEVEL 7 /* The feature level that a replica needs. */
 
 enum halt_kind {
     HALT_NONE,

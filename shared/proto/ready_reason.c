@@ -17,6 +17,7 @@ const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
         [READY_STOPPED] = {"stopped", "stopped", "stopped"},
         [READY_HELD_DOWN] = {"held_down", "in hold-down", "in hold-down after a recent failover"},
         [READY_WITNESS] = {"witness", "witness", "a witness does not sequence"},
+        [READY_REPLICA] = {"replica", "follows the chain", "a replica that follows the chain"},
         [READY_NO_CONSENSUS] = {"no_consensus", "consensus down", "the consensus worker is down"},
         [READY_NOT_MEMBER] = {"not_a_member", "not a member", "not a member of a cluster"},
         [READY_NO_LEADER] = {"no_leader", "no leader", "no leader is reachable"},
@@ -40,7 +41,8 @@ const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
 const char *ready_find_blocking_reason(const char *name, bool knows_leader)
 {
     if (strcmp(name, ready_reason_texts(READY_OK)->name) != 0 &&
-        strcmp(name, ready_reason_texts(READY_WITNESS)->name) != 0)
+        strcmp(name, ready_reason_texts(READY_WITNESS)->name) != 0 &&
+        strcmp(name, ready_reason_texts(READY_REPLICA)->name) != 0)
         return name;
     return knows_leader ? NULL : ready_reason_texts(READY_NO_LEADER)->name;
 }

@@ -34,6 +34,7 @@ enum ready_reason {
     /* This reason is not sent, because it would mask those that evidence depends on. The receiver derives it with
      * status_report_readiness. */
     READY_DISK_HANGS,
+    READY_REPLICA, /* The node is a replica, and follows the chain. */
     READY_REASON_COUNT
 };
 
@@ -46,9 +47,9 @@ struct ready_reason_texts {
 /* Returns the texts of a reason, or those of READY_UNKNOWN if this release does not have that reason. */
 const struct ready_reason_texts *ready_reason_texts(uint32_t reason);
 
-/* Decides whether a node passes GET /ready and `conductorctl wait-ready`: it must be ready or a witness, and know a
- * leader. `name` is the name of the node's readiness reason. Returns NULL if the node passes, and otherwise the name of
- * the reason why it does not. */
+/* Decides whether a node passes GET /ready and `conductorctl wait-ready`: it must be ready, a witness or a healthy
+ * replica, and know a leader. `name` is the name of the node's readiness reason. Returns NULL if the node passes, and
+ * otherwise the name of the reason why it does not. */
 const char *ready_find_blocking_reason(const char *name, bool knows_leader);
 
 #endif

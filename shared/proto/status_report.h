@@ -8,6 +8,7 @@
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/failover_report.h"
 #include "shared/proto/health_reason.h"
+#include "shared/proto/hole_report.h"
 #include "shared/proto/incident_report.h"
 #include "shared/proto/orders.h"
 #include "shared/proto/ready_reason.h"
@@ -79,6 +80,7 @@ struct msg_status_report {
     /* When this node last led, no follower received its blocks by gossip, and its op-node has not restarted since. This
      * is only shown to operators, and no decision depends on it. */
     uint64_t has_published_nothing;
+    struct hole_report holes;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -31,6 +31,7 @@ struct page_server {
     uint64_t contact_age_ms;
     uint64_t is_connected; /* This node's connections to the member are up, or the member is this node. */
     uint64_t is_drained;
+    uint64_t is_replica;     /* The member runs with --raft.replica, or did when it was last connected. */
     uint64_t queued_bytes;   /* The bytes that are queued for sending to the member. */
     uint64_t is_placeholder; /* The member is an initial member that has never started. */
     /* This node has a lost log tail (see lost_tail_index) and waits for this member, because the member may have the
@@ -49,6 +50,13 @@ struct page_server {
      * member accepts them. */
     char refusal[TEXT_SIZE];
 };
+
+/* Returns whether the member is a replica without a vote, on which no decision of another member may depend. A replica
+ * has a vote only if an earlier release has promoted it, or if a voter was restarted as a replica. */
+static inline bool page_server_only_follows(const struct page_server *s)
+{
+    return s->is_replica != 0 && s->suffrage != SUFFRAGE_VOTER;
+}
 
 struct page_consensus {
     uint32_t state; /* This node's enum raft_role. */
@@ -237,6 +245,8 @@ struct page_supervisor {
     uint64_t below_safe_mark_s; /* How long op-node's safe head has stayed below the safe mark, if that has lasted. */
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes; /* The log bytes that are not yet written to standard output. */
+    uint64_t is_replica;
+    uint64_t holes_total; /* The holes that this node has recorded as leader. */
     uint64_t is_stalled;
     int64_t stalled_since_ms;        /* With is_stalled, the time of the last block in CLOCK_MONOTONIC. */
     uint64_t last_stall_us;          /* The length of the last stall that this node ended, or 0 if there was none. */

@@ -46,15 +46,18 @@ static void warn_about_switches(const struct options *o, char *const envp[])
 {
     static const struct {
         const char *flag, *variable;
-        bool wrong;
-    } switches[] = {{"conductor.enabled", "OP_NODE_CONDUCTOR_ENABLED", false},
-                    {"sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED", false},
-                    {"rpc.enable-admin", "OP_NODE_RPC_ENABLE_ADMIN", false},
-                    {"p2p.disable", "OP_NODE_P2P_DISABLE", true}};
+        bool wrong, concerns_replica;
+    } switches[] = {{"conductor.enabled", "OP_NODE_CONDUCTOR_ENABLED", false, false},
+                    {"sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED", false, false},
+                    {"rpc.enable-admin", "OP_NODE_RPC_ENABLE_ADMIN", false, true},
+                    {"p2p.disable", "OP_NODE_P2P_DISABLE", true, false}};
+    const char *text = o->raft_replica ? "With this setting, op-node accepts no missing blocks from its conductor"
+                                       : "With this setting, op-node never becomes ready to sequence";
     for (size_t i = 0; i < sizeof switches / sizeof *switches; i++)
-        if (options_node_switch_is(o, envp, switches[i].flag, switches[i].variable, switches[i].wrong))
-            LOG_WARN("With this setting, op-node never becomes ready to sequence", LOG_S("flag", switches[i].flag),
-                     LOG_S("variable", switches[i].variable), LOG_S("value", switches[i].wrong ? "true" : "false"));
+        if ((!o->raft_replica || switches[i].concerns_replica) &&
+            options_node_switch_is(o, envp, switches[i].flag, switches[i].variable, switches[i].wrong))
+            LOG_WARN(text, LOG_S("flag", switches[i].flag), LOG_S("variable", switches[i].variable),
+                     LOG_S("value", switches[i].wrong ? "true" : "false"));
 }
 
 /* Returns the port that a setting of the managed op-node names, or 0 if the setting is absent or not a number. */

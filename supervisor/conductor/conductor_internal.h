@@ -17,8 +17,10 @@
 #include "supervisor/conductor/decide/round.h"
 #include "supervisor/conductor/decide/tenure.h"
 #include "supervisor/conductor/health_log.h"
+#include "supervisor/conductor/incident/holes.h"
 #include "supervisor/conductor/observe/member_contact.h"
 #include "supervisor/conductor/record_events.h"
+#include "supervisor/conductor/record_holes.h"
 #include "supervisor/conductor/record_incidents.h"
 #include "supervisor/conductor/sequencer/sequencer.h"
 
@@ -70,6 +72,7 @@ struct conductor {
     struct page_supervisor status; /* The working copy of the supervisor's page, which also holds its counters. */
     struct published published;
     struct event_history events;
+    struct holes holes;
     struct incidents incidents;
     struct health_log health_log;
 };

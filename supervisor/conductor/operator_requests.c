@@ -186,11 +186,15 @@ static bool is_transferring(const struct conductor *c)
     return c->sequencer.step >= STEP_LAST_BLOCK;
 }
 
-/* Rejects a transfer target that is not a voter or is drained. While the membership is unknown here, consensus checks
- * the target instead. */
+/* Rejects a transfer target that is a replica, is not a voter, or is drained. While the membership is unknown here,
+ * consensus checks the target instead. */
 static int check_target(const struct known_cluster *k, const char *id, char *ret_text)
 {
     const struct page_server *member = cluster_member_or_blank(k, id);
+    if (member->is_replica != 0) {
+        snprintf(ret_text, TEXT_SIZE, "%.128s is a replica, which never sequences", id);
+        return OC_ECONFLICT;
+    }
     if (k->view_valid && member->suffrage != SUFFRAGE_VOTER) {
         snprintf(ret_text, TEXT_SIZE, "cannot find replication state for %.200s", id);
         return OC_EUNKNOWN;

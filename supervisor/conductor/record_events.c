@@ -148,8 +148,9 @@ static void record_membership(struct conductor *c)
         return;
     for (unsigned i = 0; i < f->cluster.view.server_count; i++) {
         const struct page_server *s = &f->cluster.view.servers[i];
+        const char *non_voter = s->is_replica != 0 ? "replica" : "standby";
         int n = snprintf(list + used, sizeof list - used, "%s%s %s", i > 0 ? ", " : "", s->id,
-                         s->suffrage == SUFFRAGE_VOTER ? "voter" : "standby");
+                         s->suffrage == SUFFRAGE_VOTER ? "voter" : non_voter);
 
         used += n > 0 ? (size_t)n : 0;
     }
@@ -242,6 +243,7 @@ void events_record_changes(struct conductor *c)
     record_health(c);
     record_node(c);
     incidents_record(c);
+    record_holes(c);
 }
 
 /* ---- decisions ---- */

@@ -253,6 +253,8 @@ void incidents_record(struct conductor *c)
     }
     c->status.is_stalled = stall_is_ongoing(stall, &in);
     c->status.stalled_since_ms = c->status.is_stalled != 0 ? stall->gap.since_ms : 0;
+    if (cluster_is_led_here(k) && strcmp(c->incidents.last_leader, k->self_id) != 0)
+        c->incidents.follows_failure = cause_is_failure(&in.election);
     if (cluster_is_led_here(k) || cluster_is_led_elsewhere(k))
         memcpy(c->incidents.last_leader, k->last.leader_id, sizeof c->incidents.last_leader);
 }

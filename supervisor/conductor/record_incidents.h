@@ -11,6 +11,7 @@ struct incidents {
     struct stall stall;
     char last_leader[SERVER_ID_SIZE]; /* The last leader, not counting this node before it has applied its log. */
     struct leader_state transfer;     /* Why this node is transferring leadership, or has just done so. */
+    bool follows_failure;             /* The last change of leader was not planned. */
     int64_t following_since_ms;       /* The last time at which no other member was known to lead. */
 };
 

@@ -32,6 +32,7 @@ static void on_start_outcome(struct conductor *c, const struct outcome *o)
                           o);
     if (o->has_failed)
         return;
+    record_holes_on_start(c, o->node);
     conductor_observe_sequencer(c, OBSERVED_RUNNING);
     if (o->operation->verb != NODE_CMD_ACCEPT_RUNNING)
         count_start(c, o->node);
@@ -80,7 +81,7 @@ static void on_transfer_outcome(struct conductor *c, const struct outcome *o)
     /* An automatic transfer counts as a failover unless this node was not meant to sequence anyway. If this node
      * stepped down instead of transferring to a target, the winner of the following election counts the failover. */
     const bool is_meant_to_sequence =
-        !assessment_has(&c->assessment, COND(DRAINED) | COND(PAUSED) | COND(STOPPED) | COND(WITNESS));
+        !assessment_has(&c->assessment, COND(DRAINED) | COND(PAUSED) | COND(STOPPED) | COND(WITNESS) | COND(REPLICA));
     const struct leadership_transfer *transfer = &o->operation->transfer;
     if (transfer->has_stepped_down && transfer->kind != TRANSFER_INDIRECT) /* That kind was noted when it began. */
         tenure_note_step_down(&c->tenure, c->facts.now_ns);

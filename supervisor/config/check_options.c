@@ -43,6 +43,8 @@ static bool is_required(const struct flag *flag, const struct options *opts)
 {
     if (flag->need == NEED_UNLESS_WITNESS)
         return !opts->raft_witness;
+    if (flag->need == NEED_ON_SEQUENCER)
+        return !opts->raft_witness && !opts->raft_replica;
     return flag->need != NEED_NO;
 }
 
@@ -306,7 +308,7 @@ static int check_health(const struct check *c)
     if (o->safe_interval_ms == 0)
         return FAIL_CONFIG(c, "invalid health check config: missing safe interval: --healthcheck.safe-interval is 0; "
                               "leave it out for 1200");
-    if (o->min_peer_count == 0)
+    if (o->min_peer_count == 0 && !o->raft_replica)
         return FAIL_CONFIG(c, "invalid health check config: missing minimum peer count: --healthcheck.min-peer-count "
                               "is 0; want at least 1");
     if (o->el_p2p_enabled && o->el_p2p_min_peer_count == 0)
@@ -353,7 +355,7 @@ static int check_command(const struct check *c)
     const char *program = o->node_argv[0];
     if (strstr(program, "://") != NULL || program[strcspn(program, "=/")] == '=')
         return FAIL_CONFIG(c, "the op-node command must begin with the program: set variables in the environment");
-    const char *bad = options_find_bad_argument(o->node_argv);
+    const char *bad = o->raft_replica ? NULL : options_find_bad_argument(o->node_argv);
     if (bad != NULL)
         return FAIL_CONFIG(c,
                            "drop the op-node argument \"%.200s\": op-node must start as a stopped sequencer with the "
@@ -560,7 +562,8 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_endpoint(&c, "execution.rpc", "missing geth RPC", opts->execution_rpc, node) != 0 ||
         check_endpoint(&c, "supervisor.rpc", "invalid supervisor RPC", opts->supervisor_rpc, false) != 0 ||
         check_engine(&c) != 0 || check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 ||
-        check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 || check_shadow(&c) != 0 ||
+        check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
+        options_check_replica(opts, given, err, err_size) != 0 || check_shadow(&c) != 0 ||
         options_read_l1(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
     find_l1_proxy(&c);

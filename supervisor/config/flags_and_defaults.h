@@ -37,7 +37,7 @@ enum flag_group {
     GROUP_COUNT
 };
 
-enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS };
+enum flag_need { NEED_NO, NEED_YES, NEED_UNLESS_WITNESS, NEED_ON_SEQUENCER };
 
 enum flag_trait {
     FLAG_RELOADS = 1, /* A reload can change the flag, unless can_change_now (reload_changes.c) forbids the change. */

@@ -57,7 +57,7 @@ struct options {
     bool start_active;
     bool auto_rejoin;
     uint64_t replace_voter_after_ms; /* If 0, voters are never replaced. */
-    bool raft_witness;
+    bool raft_witness, raft_replica;
     bool drop_refused;
     char server_id[SERVER_ID_SIZE];
     char storage_dir[CONFIG_PATH_SIZE]; /* This node's storage is the subdirectory named after server_id. */

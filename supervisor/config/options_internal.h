@@ -36,6 +36,8 @@ int options_check(struct options *opts, const struct given *given, char *err, si
 /* Parses --raft.initial-members and --raft.optional-members. Unless --consensus.advertised is set, this node advertises
  * the address that these lists give for it. Returns 0, or OC_ESYNTAX with the reason in `err`. */
 int options_read_members(struct options *opts, const struct given *given, char *err, size_t err_size);
+/* Rejects the settings that contradict --raft.replica. Returns 0, or OC_ESYNTAX with the reason in `err`. */
+int options_check_replica(const struct options *opts, const struct given *given, char *err, size_t err_size);
 
 /* Fills opts->mistakes. The options need not be valid, because a mistake often explains why they are not. */
 void options_find_likely_mistakes(struct options *opts, const struct given *given);

@@ -62,6 +62,7 @@ void worker_settings_for_consensus(const struct options *opts, uint32_t incarnat
     ret->window_bytes = opts->window_bytes;
     ret->retention_cap_bytes = opts->retention_cap_bytes;
     ret->has_go_conductor = *opts->go_rpc != '\0';
+    ret->is_replica = opts->raft_replica;
     ret->max_level = opts->max_level;
 }
 
@@ -98,6 +99,7 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     ret->node_managed = opts->node_argv != NULL;
     ret->has_go_conductor = *opts->go_rpc != '\0';
     ret->is_witness = opts->raft_witness;
+    ret->is_replica = opts->raft_replica;
 }
 
 void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, struct config_rpcd *ret)

@@ -100,11 +100,12 @@ char **child_environment_build_node(char *const envp[], const char *rpc_url, boo
         "LISTEN_PID",    "LISTEN_FDNAMES", "OP_CONDUCTOR_*", NULL,
     };
     char *text;
-    char **env = pick_entries(envp, unwanted, false, CLIENT_KIND_COUNT * (strlen(rpc_url) + ADDED_BYTES), &text);
+    const size_t url_bytes = rpc_url != NULL ? strlen(rpc_url) : 0;
+    char **env = pick_entries(envp, unwanted, false, CLIENT_KIND_COUNT * (url_bytes + ADDED_BYTES), &text);
     for (unsigned kind = 0; env != NULL && kind < CLIENT_KIND_COUNT; kind++) {
         const struct client *client = client_of(kind);
         text = add_entry(env, text, client->stopped_variable, "true", true);
-        text = add_entry(env, text, client->enabled_variable, "true", false);
+        text = add_entry(env, text, client->enabled_variable, rpc_url != NULL ? "true" : NULL, false);
         text = add_entry(env, text, client->conductor_variable, rpc_url, false);
         text = add_entry(env, text, client->log_format_variable, json_log ? "json" : NULL, false);
     }

@@ -11,9 +11,9 @@
 char **child_environment_build_worker(char *const envp[]);
 
 /* Builds op-node's environment: `envp` without the variables of op-conductor and the service manager, plus variables
- * that make op-node start with its sequencer stopped and use the conductor at `rpc_url`. With `json_log`, op-node logs
- * JSON by default. Returns a NULL-terminated array, which the caller frees with one free(), or NULL when out of
- * memory. */
+ * that make op-node start with its sequencer stopped and use the conductor at `rpc_url`, or none if that is NULL. With
+ * `json_log`, op-node logs JSON by default. Returns a NULL-terminated array, which the caller frees with one free(), or
+ * NULL when out of memory. */
 char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log);
 
 /* Rejects an environment that could make op-node start as a running sequencer. Returns 0, or OC_ESYNTAX with a message

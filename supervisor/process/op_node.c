@@ -61,7 +61,8 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
         }
         n->user.is_dedicated = true;
     }
-    n->envp = child_environment_build_node(envp, rpc_url, child_line_is_json(opts->log_format));
+    n->envp =
+        child_environment_build_node(envp, opts->raft_replica ? NULL : rpc_url, child_line_is_json(opts->log_format));
     static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT, no_engine_sync[] = "--" CLIENT_ENGINE_SYNC_FLAG "=false";
     n->argv_without_el_sync = add_argument(opts->node_argv, opts->node_engine_sync ? no_engine_sync : own_head);
     if (n->envp == NULL || n->argv_without_el_sync == NULL) {

@@ -133,6 +133,12 @@ unsigned peers_announced_level(const struct peers *p, uint64_t id)
     return LEVEL_HIGHEST;
 }
 
+bool peers_announced_replica(const struct peers *p, uint64_t id)
+{
+    (void)p, (void)id;
+    return false;
+}
+
 uint64_t peers_tls_refused_total(const struct peers *p)
 {
     (void)p;

@@ -95,9 +95,7 @@ def an_interrupted_rolling_restart_is_repeated(s):
     assert s.sim(old)["pid"] != pid
 
 
-# With faster blocks, a follower's first replay has several. The follower can report them as its head before it counts
-# the miss, and wait-ready then takes them for gossip if the signer has worked earlier in the same term.
-@scenario(**{**OPTIONS, "block_time_ms": 2000})
+@scenario(**OPTIONS)
 def a_broken_signer_is_reported_until_its_repair(s):
     """Neither time nor a resume ends the report, and it blocks nothing. Publishing or a restart of op-node ends it."""
     broken = s.c.wait_sequencer()

@@ -3,6 +3,7 @@
 #include "rpcd/ctl/cluster/cluster.h"
 #include "shared/base/clock.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -153,6 +154,19 @@ static int ask_leader_to_end_halt(const struct ctl_request *req)
     }
 }
 
+/* The sequencer builds the missed blocks with their original timestamps, and op-node gossips none that is too old. */
+static void warn_of_hole(const struct conductor_status *before)
+{
+    if (!before->consensus_head.is_known || before->last_block_age_ms <= LIMIT_GOSSIP_AGE_MS)
+        return;
+    (void)fflush(stdout);
+    fprintf(stderr,
+            "conductorctl: warning: the last block is %" PRIu64 " s old, and by default op-node gossips no block that "
+            "is over %" PRIu64 " s old. That leaves a hole after block %" PRIu64 ". Replicas with a conductor fill it, "
+            "but other nodes need an execution peer that has those blocks: see docs/replicas.md\n",
+            before->last_block_age_ms / 1000, LIMIT_GOSSIP_AGE_MS / 1000, before->consensus_head.number);
+}
+
 static int end_halt(const struct ctl_request *req, const struct conductor_status *before)
 {
     const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
@@ -175,6 +189,7 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
         return code;
     }
     cluster_print_line(req, "the halt has ended. Its reason: %s", text);
+    warn_of_hole(before);
     return check_sequencers(req);
 }
 

@@ -35,6 +35,7 @@ enum rolling_state {
     ROLLING_DONE,
     ROLLING_SKIPPED,   /* The member is down or not ready, so it is not restarted. */
     ROLLING_UNMANAGED, /* The member is a witness, or its op-node is unmanaged. */
+    ROLLING_REPLICA,   /* The member is a replica. It is left out, so that its faults cannot hold up the sequencers. */
 };
 
 struct rolling_member {

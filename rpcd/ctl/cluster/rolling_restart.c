@@ -352,12 +352,22 @@ static unsigned count_state(const struct rolling *r, enum rolling_state state)
 static void classify_members(struct rolling *r)
 {
     struct survey *s = &r->survey;
+    for (unsigned i = 0; i < s->count; i++)
+        if (member_find(s->status, s->names[i])->is_replica)
+            s->calls[i].failure = CALL_NOT_REACHED; /* No later survey asks it. */
     survey_ask_all(s, "conductor_status", "[]", CALL_TIMEOUT_SHORT_MS);
     r->plan.count = s->count;
     r->plan.first_leader = s->status->leader_id;
     for (unsigned i = 0; i < s->count; i++) {
         struct rolling_member *m = &r->plan.members[i];
         *m = (struct rolling_member){.name = s->names[i], .state = ROLLING_SKIPPED};
+        if (member_find(s->status, m->name)->is_replica) {
+            m->state = ROLLING_REPLICA;
+            cluster_print_line(r->req,
+                               "%s: a replica is left out. To restart its op-node: conductorctl node restart --node %s",
+                               m->name, m->name);
+            continue;
+        }
         struct conductor_status *own = survey_decode_status(s, i);
         if (own->has_answered)
             rolling_classify(m, own);
@@ -407,6 +417,7 @@ static void print_summary(const struct rolling *r)
         {ROLLING_PENDING, "left", "left to restart"},
         {ROLLING_SKIPPED, "skipped", "skipped"},
         {ROLLING_UNMANAGED, "unmanaged", "without a managed op-node"},
+        {ROLLING_REPLICA, "replicas", "replicas, not restarted"},
     };
     cJSON *root = cJSON_CreateObject();
     for (size_t k = 0; k < sizeof rows / sizeof rows[0]; k++) {
@@ -448,7 +459,8 @@ int ctl_rolling_restart(const struct ctl_request *req)
         if (is_interrupted != 0)
             fprintf(stderr, "conductorctl: interrupted. Leadership stays where it is\n");
         print_summary(&r);
-        if (count_state(&r, ROLLING_DONE) + count_state(&r, ROLLING_UNMANAGED) < r.plan.count)
+        if (count_state(&r, ROLLING_DONE) + count_state(&r, ROLLING_UNMANAGED) + count_state(&r, ROLLING_REPLICA) <
+            r.plan.count)
             code = CTL_REFUSED;
     }
     survey_end(&r.survey);

@@ -29,7 +29,7 @@ static bool is_led_by(const struct conductor_status *s, const char *name)
 static bool has_all_go_in_state(const struct conductor_status *s, enum go_state state)
 {
     FOR_EACH_MEMBER (m, s)
-        if (m->readiness != READY_WITNESS && (!m->is_current || m->go.state != state))
+        if (m->readiness != READY_WITNESS && !m->is_replica && (!m->is_current || m->go.state != state))
             return false;
     return true;
 }
@@ -92,7 +92,7 @@ static void warn_of_non_voters(const struct conductor_status *s, bool is_takeove
 {
     uint64_t ours = 0;
     FOR_EACH_MEMBER (m, s)
-        if (m->is_voter && m->readiness != READY_WITNESS)
+        if (m->is_voter && m->readiness != READY_WITNESS && !m->is_replica)
             ours++;
     const uint64_t go = s->shadow.go_voters;
     if (go != 0 && (is_takeover ? ours > go : go > ours))

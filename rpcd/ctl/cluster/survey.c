@@ -64,15 +64,20 @@ struct conductor_status *survey_decode_status(struct survey *s, unsigned node)
 
 int survey_explain(const struct survey *s, const char *command)
 {
-    unsigned failed = 0;
+    unsigned missed = 0, failed = 0;
     (void)fflush(stdout);
     for (unsigned i = 0; i < s->count; i++) {
         const struct call *call = &s->calls[i];
         if (call->failure == CALL_SUCCEEDED)
             continue;
-        fprintf(stderr, "conductorctl: %s: %s%s\n", s->names[i],
+        /* A replica that is down must not fail a script that maintains the sequencers. */
+        const bool is_warning =
+            call->failure != CALL_REFUSED && member_is_other_replica(member_find(s->status, s->names[i]));
+        fprintf(stderr, "conductorctl: %s%s: %s%s\n", is_warning ? "warning: replica " : "", s->names[i],
                 call->failure == CALL_REFUSED ? "" : "not reached: ", call->problem);
-        failed++;
+        missed++;
+        if (!is_warning)
+            failed++;
     }
     if (s->status->is_consensus_down) {
         fprintf(stderr, "conductorctl: %s reached no other member: %s %s\n", command, s->names[s->self],
@@ -80,7 +85,7 @@ int survey_explain(const struct survey *s, const char *command)
         return CTL_REFUSED;
     }
     if (failed > 0)
-        fprintf(stderr, "conductorctl: %s worked on %u of %u members\n", command, s->count - failed, s->count);
+        fprintf(stderr, "conductorctl: %s worked on %u of %u members\n", command, s->count - missed, s->count);
     return failed > 0 ? CTL_REFUSED : CTL_OK;
 }
 

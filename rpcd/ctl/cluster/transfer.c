@@ -181,7 +181,9 @@ int ctl_transfer(const struct ctl_request *req)
     const struct member_status *member = member_find(members, name);
     char why[PREFLIGHT_WHY_SIZE];
     code = CTL_REFUSED;
-    if (!member->is_voter) {
+    if (member->is_replica) {
+        fprintf(stderr, "conductorctl: refused: %s is a replica, which never sequences. Name another member\n", name);
+    } else if (!member->is_voter) {
         fprintf(stderr, "conductorctl: refused: %s %s (see conductorctl members)\n", name,
                 member->exists ? "has no vote" : "is not a member");
     } else if (req->word_count == 2 && strcmp(member->addr, req->words[1]) != 0) {

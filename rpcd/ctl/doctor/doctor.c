@@ -86,7 +86,7 @@ static void check_overrides(struct doctor_report *r, const struct ctl_request *r
     struct call calls[CLUSTER_SERVERS_MAX];
     unsigned count = 0;
     FOR_EACH_MEMBER (m, status)
-        if (status->can_forward && m->is_current && !m->is_self)
+        if (status->can_forward && m->is_current && !m->is_self && !m->is_replica)
             calls[count++] = (struct call){.rpc = req->rpc,
                                            .member = m->id,
                                            .method = "conductor_leaderOverridden",
@@ -112,6 +112,7 @@ static void check_settings(struct doctor_report *r, const struct ctl_request *re
     FOR_EACH_MEMBER (member, status) {
         struct doctor_settings *m = &members[count++];
         m->name = member->id;
+        m->is_replica = member->is_replica;
         if (!status->can_forward) {
             snprintf(m->problem, sizeof m->problem, "the node that was asked runs an earlier release");
         } else if (!member->is_current && !member->is_self) {

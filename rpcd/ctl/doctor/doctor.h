@@ -15,6 +15,7 @@ void doctor_check_peer(struct doctor_report *r, const struct conductor_status *s
 
 /* One member's response to conductor_settings. */
 struct doctor_settings {
+    bool is_replica;
     const char *name;
     cJSON *answer;     /* The result, or NULL if the member did not answer or was not asked. */
     char problem[256]; /* The reason why `answer` is NULL. */

@@ -26,10 +26,13 @@ static void append_name(struct sentence *s, const char *name)
     phrase_list(s->text, sizeof s->text, ", ", name);
 }
 
-/* Returns the member's value of a setting, or NULL if the member did not answer or its release lacks the setting. */
+/* Returns the member's value of a setting, or NULL if the member did not answer or its release lacks the setting. The
+ * settings of a replica need not match, because it never leads. */
 static const char *find_value(const struct doctor_settings *member, const char *name)
 {
     const cJSON *setting;
+    if (member->is_replica)
+        return NULL;
     cJSON_ArrayForEach(setting, field_get(member->answer, "settings"))
     {
         if (strcmp(field_text(setting, "name"), name) == 0)

@@ -62,6 +62,7 @@ static const struct {
     ROW(NOT_MEMBER,         OPERATOR, NOT_MEMBER,         FULL,        false),
     ROW(NO_LEADER,          OPERATOR, NO_LEADER,          FULL,        false),
     ROW(MAY_BE_WEDGED,      PEERS,    UNKNOWN,            FULL,        false),
+    ROW(REPLICA,            RANK,     REPLICA,            NONE,        true),
 };
 #undef ROW
 /* clang-format on */

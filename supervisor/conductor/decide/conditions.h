@@ -64,6 +64,7 @@ enum condition {
     /* The conductor has not run for long enough to rule out COND_WEDGED. This must not limit eligibility. If all
      * conductors restart, the healthy nodes would delay their campaigns, and one that is stuck could win. */
     COND_MAY_BE_WEDGED,
+    COND_REPLICA, /* This comes last, so that a replica reports any fault instead of its role. */
     COND_COUNT
 };
 

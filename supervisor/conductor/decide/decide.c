@@ -73,6 +73,10 @@ static struct decide_output start_or_accept_running(const struct decide_input *i
 static struct decide_output decide_without_transfer(const struct decide_input *in)
 {
     const bool runs = in->sequencer == SEQUENCER_RUNS;
+    if (in->mode == MODE_HALT)
+        return keep_stopped(in, WAIT_HALT, "an operator has halted the chain");
+    if (in->mode == MODE_REPLICA)
+        return keep_stopped(in, WAIT_BETTER_VOTER, "a replica never sequences");
     if (in->step != WAIT_NONE)
         return wait_for(in->step, DECIDE_NEVER);
     if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->mode != MODE_MANUAL)
@@ -101,8 +105,7 @@ static struct decide_output decide_leader(const struct decide_input *in)
 {
     if (failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_TRANSFER)
         return act(DECIDE_TRANSFER, in->failover.why);
-    struct decide_output out = in->mode == MODE_HALT ? keep_stopped(in, WAIT_HALT, "an operator has halted the chain")
-                                                     : decide_without_transfer(in);
+    struct decide_output out = decide_without_transfer(in);
     if (out.wait.reason == WAIT_NONE)
         out.wait.reason = in->failover.wait.reason;
     wake_for(&out.wait, &in->failover.wait, in->now_ns);

@@ -21,6 +21,7 @@ enum decide_mode {
     MODE_SHUT_DOWN,
     MODE_HALT,  /* This node leads during an ordered halt. It stops its sequencer, even one that an operator started. */
     MODE_DRAIN, /* This node starts no sequencer. A running one continues until another node can take over. */
+    MODE_REPLICA, /* This node leads although it is a replica. It stops any sequencer, and transfers leadership. */
     MODE_COUNT
 };
 

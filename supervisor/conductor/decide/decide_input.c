@@ -23,6 +23,8 @@ static enum decide_mode find_mode(const struct facts *f, const struct assessment
         return MODE_SHUT_DOWN;
     if (facts_is_shadowing(f) || facts_has_found_sequencer(f))
         return MODE_MANUAL;
+    if (assessment_has(a, COND(REPLICA)) && cluster_is_led_here(&f->cluster))
+        return MODE_REPLICA;
     if (assessment_has(a, COND(COMMITS_HALTED)) && cluster_is_led_here(&f->cluster))
         return MODE_HALT;
     if (assessment_has(a, COND(MANUAL)) && !fence_is_stray_bootstrap(f) && !is_superseded(f))

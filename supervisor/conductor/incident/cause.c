@@ -37,6 +37,14 @@ struct leader_state cause_find_fault(const struct msg_status_report *report)
     return (struct leader_state){LEADER_NOT_READY, report->reason};
 }
 
+bool cause_is_failure(const struct cause *cause)
+{
+    if (cause->election == ELECTION_SILENCE || cause->election == ELECTION_CLOSED)
+        return true;
+    return cause->state.reason == LEADER_FAILS_CHECK ||
+           (cause->state.reason == LEADER_NOT_READY && cause->state.detail == READY_NODE_DOWN);
+}
+
 enum leader_reason cause_of_attempt(enum attempt_result result)
 {
     switch (result) {

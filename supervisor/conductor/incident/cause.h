@@ -28,5 +28,7 @@ enum leader_reason cause_of_attempt(enum attempt_result result);
 const char *cause_name(const struct cause *cause);
 /* Writes the cause for operators, such as "seq-1 transferred leadership: an operator requested it". */
 void cause_describe(const struct cause *cause, char ret[CAUSE_TEXT_SIZE]);
+/* Returns whether an election had this cause because the leader or one of its clients crashed or hung. */
+bool cause_is_failure(const struct cause *cause);
 
 #endif

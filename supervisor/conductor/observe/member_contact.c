@@ -45,8 +45,8 @@ unsigned contacts_check(struct contacts *contacts, const struct known_cluster *k
                 contacts->of[i].last_contact_ns = now_ns;
         return 0;
     }
-    for (const struct page_server *s = NULL; (s = cluster_next_other(k, s)) != NULL;)
-        if (check_member(&contacts->of[s - k->view.servers], s, now_ns, &ret[count]))
+    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
+        if (strcmp(s->id, k->self_id) != 0 && check_member(&contacts->of[s - k->view.servers], s, now_ns, &ret[count]))
             count++;
     return count;
 }

@@ -13,7 +13,7 @@ static bool is_chain_in_doubt(const struct chain_facts *own, const struct page_c
         return false;
     for (const struct page_server *s = page->servers; s < page->servers + page->server_count; s++) {
         const struct chain_id *theirs = &s->report.facts.chain;
-        if (strcmp(s->id, self_id) == 0)
+        if (strcmp(s->id, self_id) == 0 || page_server_only_follows(s))
             continue;
         if (chain_id_differs(theirs, &own->chain))
             is_contradicted = true;
@@ -39,7 +39,7 @@ struct ownership op_node_owner_find(const struct chain_facts *own, const struct 
         return o;
 
     for (const struct page_server *s = page->servers; s < page->servers + page->server_count; s++) {
-        if (own->node_id == 0 || strcmp(s->id, self_id) == 0)
+        if (own->node_id == 0 || strcmp(s->id, self_id) == 0 || page_server_only_follows(s))
             continue;
         const bool is_shared = own->node_id == s->report.facts.node_id && s->report_age_ms < LIMIT_REPORT_AGE_MS;
         if (is_shared)

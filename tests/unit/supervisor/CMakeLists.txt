@@ -5,8 +5,8 @@ target_compile_definitions(config_options PRIVATE JWT_SECRET_FILE="${CMAKE_CURRE
 oc_add_unit_test(config_reload SOURCES config/reload_test.c LIBS oc_conductor)
 target_compile_definitions(config_reload PRIVATE JWT_SECRET_FILE="${CMAKE_CURRENT_SOURCE_DIR}/config/jwt.hex")
 
-foreach(name attempt clock_check commit_permit recovery_action deadline decide foreign_blocks op_node_owner op_node_position progress
-             ranking pause_watch sequencer_states stall tenure)
+foreach(name attempt clock_check commit_permit recovery_action deadline decide foreign_blocks holes op_node_owner op_node_position
+             progress ranking pause_watch sequencer_states stall tenure)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS oc_conductor)
 endforeach()
 add_library(conductor_fake_node STATIC conductor/fake_node.c conductor/fixture.c conductor/three_voters.c)

@@ -157,6 +157,8 @@ static void a_leader_adds_only_listed_servers_and_former_members(void **state)
     in.is_connected = true;
     m.members[3].role = MEMBER_SPARE;
     assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_PROMOTE);
+    in.is_replica = true;
+    assert_int_equal(repair_choose(&in, REPAIR_LEAVE_MS), REPAIR_KEEP_REPLICA);
 }
 
 int main(void)

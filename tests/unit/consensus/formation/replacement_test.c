@@ -19,6 +19,7 @@ static struct member_condition parse_member(char role, char condition)
                                                        : MEMBER_SPARE,
                                  .is_optional = condition == 'o',
                                  .is_drained = condition == 'd',
+                                 .is_replica = condition == 'r',
                                  .out_of_sync_ms = condition == 'x'   ? AFTER_MS
                                                    : condition == 'l' ? AFTER_MS - 1
                                                                       : 0,
@@ -46,6 +47,7 @@ static void the_best_eligible_non_voter_replaces_the_first_member(void **state)
         {"Pl V. V. Su", 3, "a standby that cannot sequence fills a vacant seat"},
         {"Pl V. V. Su S.", 4, "a sequencer is preferred for a vacant seat"},
         {"Pl V. V. Sl Sd", -1, "lagging and drained standbys fill no vacant seat"},
+        {"Pl V. V. Sr", -1, "a replica fills no vacant seat"},
         {"Pl V. Vw Sw", -1, "a witness in the vacant seat would leave one sequencer"},
         {"Pl V. V. V. S.", -1, "a fourth voter would raise the quorum"},
         {"P. V. V. S.", -1, "a spare that has caught up keeps its seat"},

@@ -322,7 +322,8 @@ static void a_status_report_carries_every_fact(void **state)
 }
 
 /* What a status report has beyond those of release 0.3.0. */
-#define AFTER_ATTEMPT_BYTES (sizeof(struct incident_report) + sizeof(struct shadow_report) + sizeof(uint64_t))
+#define AFTER_SHADOW_BYTES (sizeof(uint64_t) + sizeof(struct hole_report))
+#define AFTER_ATTEMPT_BYTES (sizeof(struct incident_report) + sizeof(struct shadow_report) + AFTER_SHADOW_BYTES)
 #define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report) + AFTER_ATTEMPT_BYTES)
 
 /* Fails if struct failover_report gets a field that frame.c does not know. */
@@ -414,11 +415,13 @@ static void a_status_report_carries_the_shadow_report(void **state)
     struct frame_report sent = {.valid = true, .report.shadow = {GO_PAUSED, 1, 3, 1, 5, 6, 7, 8, 9, 1}}, got;
     (void)state;
     sent.report.has_published_nothing = 1;
+    sent.report.holes = (struct hole_report){11, 12, 13, 14};
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.shadow, &sent.report.shadow, sizeof sent.report.shadow);
     assert_int_equal(got.report.has_published_nothing, 1);
-    const size_t len_of_0_4_0 = out.payload_len - sizeof(uint64_t);
+    assert_memory_equal(&got.report.holes, &sent.report.holes, sizeof sent.report.holes);
+    const size_t len_of_0_4_0 = out.payload_len - AFTER_SHADOW_BYTES;
     assert_int_equal(frame_get_report(out.small, len_of_0_4_0, &got), 0);
     assert_true(got.report.shadow.go_state == GO_PAUSED && got.report.has_published_nothing == 0);
     assert_int_equal(frame_get_report(out.small, len_of_0_4_0 - sizeof sent.report.shadow, &got), 0);

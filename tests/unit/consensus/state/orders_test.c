@@ -63,8 +63,7 @@ static void drains_go_by_name(void **state)
 static struct entry *seal(const struct orders *o)
 {
     struct entry *e = proposal_entry_new_orders(o);
-    proposal_entry_seal(e,
-                        &(struct proposal){.kind = orders_have_control(o) ? PROPOSAL_SHADOW_ORDERS : PROPOSAL_ORDERS});
+    proposal_entry_seal(e, &(struct proposal){.kind = proposal_kind_of_orders(o)});
     return e;
 }
 
@@ -182,6 +181,31 @@ static void a_hand_back_discards_the_blocks(void **state)
     state_free(follower);
 }
 
+/* The level stays when the last replica has gone, although the newest orders then have an older layout again. */
+static void replicas_outlast_a_snapshot_and_need_level_7(void **state)
+{
+    struct state_machine *w = state_new(4, 1 << 20), *follower = state_new(4, 1 << 20);
+    const struct orders lists[] = {{.replicas = {"a", "b"}}, {.serial = 0}};
+    struct orders o = {0};
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(orders_set_replicas(&o, &lists[i]));
+        assert_false(orders_set_replicas(&o, &lists[i]));
+        struct entry *e = seal(&o);
+        assert_int_equal(proposal_entry_level(e), i == 0 ? 7 : 4);
+        assert_int_equal(proposal_entry_record_len(e), i == 0 ? 2984 + 152 + 2048 : 2984);
+        apply(w, i + 1, e, PROPOSAL_ORDERS_ONLY);
+        struct snapshot *s = save(w);
+        assert_int_equal(state_snapshot_level(s), 7);
+        assert_int_equal(state_snapshot_restore(follower, s), 0);
+        assert_int_equal(orders_list_replica(state_orders(follower), "b"), i == 0);
+        assert_false(orders_list_replica(state_orders(follower), ""));
+        snapshot_unref(s);
+    }
+    state_free(w);
+    state_free(follower);
+}
+
 static void an_ordered_halt_does_not_inherit_the_serial_of_a_prepared_one(void **state)
 {
     struct orders o = {0};
@@ -198,7 +222,7 @@ static bool is_readable(struct orders o)
 {
     uint8_t bytes[sizeof o];
     orders_write(&o, bytes);
-    return orders_read(bytes, orders_have_control(&o), &o);
+    return orders_read(bytes, orders_find_layout(&o), &o);
 }
 
 /* A halt with serial 0 would be ended by every member's report, and the last serial would wrap around. */
@@ -228,6 +252,7 @@ int main(void)
         cmocka_unit_test(faulty_entries_change_nothing),
         cmocka_unit_test(snapshots_have_the_orders),
         cmocka_unit_test(a_hand_back_discards_the_blocks),
+        cmocka_unit_test(replicas_outlast_a_snapshot_and_need_level_7),
         cmocka_unit_test(an_ordered_halt_does_not_inherit_the_serial_of_a_prepared_one),
         cmocka_unit_test(unusable_serials_are_rejected),
         cmocka_unit_test(an_impossible_phase_is_rejected),

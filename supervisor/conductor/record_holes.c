@@ -1,0 +1,79 @@
+#include "supervisor/conductor/record_holes.h"
+
+#include "shared/base/log.h"
+#include "shared/base/min_max.h"
+#include "supervisor/conductor/conductor_internal.h"
+
+#include <string.h>
+
+/* An op-node that is still importing a gossiped block looks as if it lacked that block. So a replay shows nothing if
+ * its blocks took longer to import than gossip was given. Nor does it if op-node is working through many blocks, as
+ * when the chain catches up. */
+static bool shows_missed_gossip(const struct conductor *c, const struct msg_node_result *result)
+{
+    const struct replay *replay = &c->sequencer.replay;
+    const bool is_imported = result->rc == NODE_OK || result->rc == NODE_AHEAD;
+    const bool is_quick = result->duration_us / result->posted_count < LIMIT_GOSSIP_MS * 1000;
+    const bool has_stood_still = c->facts.node.moved_ns <= replay->awaited_ns;
+    return is_imported && is_quick && (replay->kind == REPLAY_CURRENT || has_stood_still);
+}
+
+void record_holes_on_replay(struct conductor *c, const struct msg_node_result *result)
+{
+    const struct replay *replay = &c->sequencer.replay;
+    if (result->posted_count == 0 || result->posted_count > replay->target)
+        return;
+    holes_on_replay(&c->holes, replay->target + 1 - result->posted_count, replay->target,
+                    shows_missed_gossip(c, result));
+}
+
+void record_holes_on_start(struct conductor *c, const struct msg_node_result *result)
+{
+    const uint64_t last = result->head.number;
+    /* A new leader does not wait for gossip. After a planned transfer, its predecessor is still publishing the last
+     * block. */
+    if (result->posted_count != 0 && result->posted_count <= last)
+        holes_on_replay(&c->holes, last + 1 - result->posted_count, last, c->incidents.follows_failure);
+}
+
+static void watch_op_node(struct conductor *c)
+{
+    const struct facts *f = &c->facts;
+    const struct msg_health *h = &f->node.health;
+    const uint64_t number = h->unsafe_head.number, head = f->cluster.view.head.number;
+
+    /* The commit of one more block can succeed after this node has lost leadership. */
+    if (cluster_is_led_here(&f->cluster) && f->node.sequencer > SEQUENCER_IDLE)
+        holes_on_own_blocks(&c->holes, head + 1);
+    else if (!f->node.is_checked || !op_node_answers(&f->node) || facts_is_shadowing(f))
+        holes_on_unobserved(&c->holes, head);
+    else if (number <= max_u64(h->safe_head.number, h->local_safe_head.number))
+        holes_on_unobserved(&c->holes, number);
+    else if (number > c->sequencer.replay.target && !cluster_is_led_here(&f->cluster))
+        holes_on_head(&c->holes, number);
+}
+
+void record_holes(struct conductor *c)
+{
+    const struct known_cluster *k = &c->facts.cluster;
+    struct hole_report others[CLUSTER_SERVERS_MAX];
+    unsigned count = 0;
+    watch_op_node(c);
+    /* Replicas count here, because they show best what users receive. */
+    for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
+        if (strcmp(s->id, k->self_id) != 0 && s->report_age_ms <= LIMIT_REPORT_AGE_MS &&
+            s->report.reason != READY_OTHER_CHAIN)
+            others[count++] = s->report.holes;
+    const uint64_t number =
+        holes_judge(&c->holes, others, count, k->view.head.number, cluster_is_led_here(k), c->facts.now_ns);
+    if (number == 0)
+        return;
+
+    struct event_record r = event_record_make(RECORDED_HOLE, "", "");
+    r.count = number;
+    events_put(c, &r);
+    c->status.holes_total++;
+    LOG_WARN("No follower has received a committed block by gossip. Nodes without a conductor stall until they get it "
+             "from an execution peer or from L1",
+             LOG_U("number", number));
+}

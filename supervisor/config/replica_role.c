@@ -1,0 +1,58 @@
+/* Rejects the settings that contradict --raft.replica. */
+#include "supervisor/config/options_internal.h"
+
+#include "shared/base/err.h"
+#include "shared/proto/orders.h"
+
+#include <stdio.h>
+
+/* The settings with which a client can sign blocks. */
+static const struct {
+    const char *flag, *variable;
+} signers[] = {
+    {"p2p.sequencer.key", "OP_NODE_P2P_SEQUENCER_KEY"},
+    {"p2p.sequencer.key", "KONA_NODE_P2P_SEQUENCER_KEY"},
+    {"p2p.sequencer.key", "BASE_NODE_P2P_SEQUENCER_KEY"},
+    {"signer.endpoint", "OP_NODE_SIGNER_ENDPOINT"},
+};
+
+static const char *find_contradicting_flag(const struct options *o)
+{
+    if (o->raft_witness)
+        return "--raft.witness, because it needs an op-node";
+    if (o->listed.count > 0)
+        return "--raft.initial-members, because it joins a cluster only through conductorctl add-nonvoter";
+    if (o->raft_bootstrap)
+        return "--raft.bootstrap, because it joins a cluster only through conductorctl add-nonvoter";
+    if (*o->go_rpc != '\0')
+        return "--shadow.go-rpc, because it has no Go op-conductor";
+    if (o->max_level != 0 && o->max_level < REPLICA_LEVEL)
+        return "a --raft.max-level below 7, because the role needs that feature level";
+    return NULL;
+}
+
+int options_check_replica(const struct options *opts, const struct given *given, char *err, size_t err_size)
+{
+    if (!opts->raft_replica)
+        return 0;
+    const char *flag = find_contradicting_flag(opts);
+    if (flag != NULL) {
+        snprintf(err, err_size, "invalid config: a replica (--raft.replica) cannot have %s", flag);
+        return OC_ESYNTAX;
+    }
+    if (options_node_switch_is(opts, given->envp, "sequencer.enabled", "OP_NODE_SEQUENCER_ENABLED", true)) {
+        snprintf(err, err_size,
+                 "invalid config: a replica never sequences: remove --sequencer.enabled and OP_NODE_SEQUENCER_ENABLED "
+                 "from its op-node");
+        return OC_ESYNTAX;
+    }
+    for (size_t i = 0; i < sizeof signers / sizeof signers[0]; i++) {
+        if (options_find_node_setting(opts, given->envp, signers[i].flag, signers[i].variable) == NULL)
+            continue;
+        snprintf(err, err_size,
+                 "invalid config: a replica must not be able to sign blocks: remove --%s and %s from its op-node",
+                 signers[i].flag, signers[i].variable);
+        return OC_ESYNTAX;
+    }
+    return 0;
+}

@@ -1,0 +1,235 @@
+"""Three voters and a replica whose op-node cannot fetch blocks from peers (docs/replicas.md)."""
+import json
+import time
+
+import pytest
+
+from publishing import findings
+from scene import cl, scenario
+from self_repair import voters
+from shadow import UNMANAGED, fetch, shadowing
+
+NO_SYNC = ["--sim=no_sync=1"]
+
+
+class ReplicaNode(cl.Node):
+    def command(self, bootstrap=False, extra=(), sim_extra=()):
+        return super().command(bootstrap, ["--raft.replica", *extra], sim_extra)
+
+
+def with_replica(**options):
+    return {"nodes": 4, "kinds": {3: ReplicaNode}, "form": False, "sim": NO_SYNC, **options}
+
+
+def join(s, replica, through):
+    s.start(replica)
+    replica.wait_consensus()
+    through.ctl("add-nonvoter", replica.name, replica.consensus_addr)
+
+
+def begin(s):
+    """Forms the cluster and adds the replica. Returns the leader and the replica."""
+    everybody, s.c.nodes = s.c.nodes, s.c.nodes[:-1]
+    for n in s.c.nodes:
+        s.node_sim[n.index] = ["--peer", f"http://{everybody[-1].host}:{everybody[-1].node_port}"]
+    try:
+        s.begin()
+    finally:
+        s.c.nodes = everybody
+    lead, replica = s.c.wait_sequencer(), everybody[-1]
+    join(s, replica, lead)
+    s.wait_caught_up(replica)
+    s.wait_seen(replica, "replica")
+    return lead, replica
+
+
+def holes(s):
+    """Returns the first block of each hole that a running member has recorded."""
+    return sorted(e["count"] for n in s.c.nodes if n.running()
+                  for e in map(json.loads, n.ctl("events", "--json").splitlines()) if e["kind"] == "hole")
+
+
+def entry(observer, node):
+    return next(m for m in observer.status()["servers"] if m["id"] == node.name)
+
+
+def drop_one_block(s, lead):
+    """Keeps the next block from being gossiped, and returns its number."""
+    before = s.el_head(lead)
+    cl.wait_for(lambda: s.el_head(lead) > before, 10, "a block")
+    time.sleep(s.c.block_time_ms / 4000)
+    s.switch(lead, gossip_drop_out=100)
+    number = s.el_head(lead) + 1
+    cl.wait_for(lambda: s.el_head(lead) >= number, 10, "the next block")
+    time.sleep(s.c.block_time_ms / 4000)
+    s.switch(lead, gossip_drop_out=0)
+    return number
+
+
+@pytest.mark.production_timing
+@scenario(**with_replica(block_time_ms=1000))
+def a_replica_fills_holes_and_each_is_counted_once(s):
+    """One block is not gossiped, and later op-node exits between a commit and its gossip. A transfer leaves no hole."""
+    lead, replica = begin(s)
+    s.wait_moving(3)
+    dropped = drop_one_block(s, lead)
+    cl.wait_for(lambda: s.el_head(replica) > dropped, 10, "the replica to pass the hole")
+    cl.wait_for(lambda: holes(s), 10, "the event")
+    assert f"no follower received block {dropped} by gossip" in " ".join(replica.ctl("timeline").split())
+
+    lead.ctl("transfer")
+    lead = s.c.wait_sequencer(not_this=lead)
+    s.wait_moving(4)
+    assert holes(s) == [dropped]
+
+    s.switch(lead, exit_after_bytes=50_000, payload_bytes=60_000)
+    s.c.wait_sequencer(not_this=lead)
+    lost = s.events(lead, "acknowledged")[-1]["number"]
+    cl.wait_for(lambda: s.el_head(replica) > lost, 10, "the replica to pass the hole")
+    cl.wait_for(lambda: len(holes(s)) > 1, 10, "the second event")
+    assert holes(s) == [dropped, lost]
+
+
+@pytest.mark.smoke
+@scenario(**with_replica(flags=["--raft.replace-voter-after=1s"]))
+def a_replica_never_gets_a_vote(s):
+    lead, replica = begin(s)
+    assert replica.status()["replica"] and not lead.status()["replica"]
+    assert "replica  follows the chain" in lead.ctl("status")
+    replica.ctl("wait-ready")
+    assert findings(replica) == {} == findings(lead)
+    assert "is a replica, which never gets a vote" in lead.ctl("add-voter", replica.name, code=1)
+    assert "is a replica" in lead.ctl("transfer", replica.name, code=1)
+    assert "is a replica" in s.transfer(lead, replica)
+
+    s.others(lead, replica)[0].kill_tree()
+    time.sleep(5)
+    assert replica.name not in voters(lead.status()) and len(voters(lead.status())) == 3
+    assert "standby_available" not in findings(lead)
+
+
+@scenario(**with_replica())
+def a_dead_replica_is_only_a_warning(s):
+    """The voters still know its role after they have all restarted without it."""
+    lead, replica = begin(s)
+    cl.wait_for(lambda: (lead.raft_dir / lead.name / "identity").read_bytes()[8] == 7, 10, "the role to be stored")
+    replica.kill_tree()
+    s.c.stop()
+    for n in s.others(replica):
+        s.start(n)
+    lead = s.c.wait_sequencer()
+    s.wait_ready(*s.others(replica))
+    assert entry(lead, replica)["replica"] and lead.status()["level"] == 7
+    cl.wait_for(lambda: findings(lead) == {"replica_not_following": "warning"}, 15, "a single warning", 0.5)
+    assert "replicas, not restarted" in lead.ctl("node", "restart", "--rolling", "--yes", "--grace", "1")
+    for command in ("pause", "unpause"):
+        assert f"warning: replica {replica.name}" in lead.ctl(command, "--all")
+    s.c.wait_sequencer().ctl("--yes", "remove", replica.name)
+    cl.wait_for(lambda: findings(lead) == {}, 15, "the warning to end", 0.5)
+
+
+@pytest.mark.production_timing
+@scenario(**with_replica(block_time_ms=500))
+def a_replica_has_no_say_about_the_signer(s):
+    """Its missing gossip causes no failover, even if no follower can tell. Nor does feeding it prevent one."""
+    lead, replica = begin(s)
+    followers = s.others(lead, replica)
+    with s.no_handover():
+        for n in followers:
+            n.ctl("node", "stop", "--yes")
+        s.cut_gossip(replica)
+        cl.wait_for(lambda: entry(lead, replica)["record"]["failover"]["gossip"] == "missing", 20, "missing gossip")
+        s.wait_moving(10)
+        assert "blocks_not_published" not in findings(lead)
+    for n in followers:
+        n.ctl("node", "start")
+    s.switch(replica, gossip_drop_in=0)
+    s.wait_ready(*followers)
+    s.switch(lead, gossip_drop_out=100)
+    assert s.c.wait_sequencer(45, not_this=lead) in followers
+    s.wait_caught_up(replica)
+
+
+@scenario()
+def a_voter_that_becomes_a_replica_never_sequences(s):
+    """It keeps its vote until an operator demotes it. Elected, it starts nothing, and denies leadership to op-node."""
+    lead = s.c.wait_sequencer()
+    node, third = s.others(lead)
+    node.stop()
+    s.node_flags[node.index] = ["--raft.replica"]
+    s.start(node)
+    s.wait_seen(node, "replica")
+    assert findings(lead)["replica_votes"] == "warning"
+
+    third.kill_tree()  # It misses the next entries, so only the replica can win the election.
+    s.c.wait_blocks(2, 20)
+    lead.kill_tree()
+    s.node_flags[third.index] = ["--paused"]
+    s.start(third)
+    cl.wait_for(lambda: node.status()["leader_ready"], 30, f"{node.name} to lead")
+    time.sleep(2)
+    assert not node.call("conductor_leader")
+    third.ctl("unpause")
+    assert s.c.wait_sequencer(30) is third
+    assert not s.events(node, "sequencer_started")
+
+
+@scenario(**with_replica(l1_rpc=True))
+def a_replica_follows_an_l1_reorg(s):
+    """Its op-node does not notice the reorg by itself."""
+    lead, replica = begin(s)
+    s.wait_moving(20)
+    s.c.reorg_l1(2, {replica: -1})
+    cl.wait_for(lambda: any(n.rewinds() for n in s.others(replica)), 30, "the rewind")
+    s.wait_moving(5)
+    s.wait_caught_up(replica, 60)
+    s.wait_reason(replica, "replica", 60)
+
+
+@scenario(**with_replica(node_flags={1: ["--raft.max-level=6"]}))
+def a_replica_needs_level_7(s):
+    with pytest.raises(AssertionError, match=f"needs level 7 on every member, and {s.c.nodes[1].name} has a lower one"):
+        begin(s)
+    assert len(s.c.wait_sequencer().status()["servers"]) == 3
+
+
+@scenario(**{**UNMANAGED, "nodes": 4, "kinds": {**UNMANAGED["kinds"], 3: ReplicaNode}})
+def a_dead_replica_prevents_no_shadow_switch(s):
+    """The first block of a takeover does not wait for it either, although the restarted voters never saw its head."""
+    replica = s.c.nodes.pop()
+    with shadowing(s) as t:
+        s.c.nodes = [*t.nodes, replica]
+        replica.start()
+        replica.wait_consensus()
+        t.ctl(t.nodes[0], "add-nonvoter", replica.name, replica.consensus_addr)
+        cl.wait_for(lambda: all((n.raft_dir / n.name / "identity").read_bytes()[8] == 7 for n in t.nodes), 10,
+                    "the role to be stored")
+        assert "go_unreachable" not in findings(replica)
+        replica.kill_tree()
+        for n in t.nodes:
+            if n is t.active():
+                t.go.elect()
+            n.stop()
+            s.start(n)
+            n.wait_consensus()
+        for command, mode in (("take-over", "on"), ("hand-back", "off")):
+            t.wait_switchable(mode)
+            t.switch(command)
+
+
+@pytest.mark.nightly
+@pytest.mark.production_timing
+@scenario(**with_replica(block_time_ms=1000))
+def resume_warns_of_the_hole_after_a_long_halt(s):
+    lead, replica = begin(s)
+    [port] = cl.free_ports(1)
+    replica.stop()
+    s.node_flags[replica.index] = ["--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={port}"]
+    s.start(replica)
+    for seconds, warns in ((2, False), (63, True)):
+        lead.ctl("halt", "--yes")
+        time.sleep(seconds)
+        assert ("That leaves a hole" in lead.ctl("resume")) == warns
+        s.wait_moving(3)
+    s.wait_caught_up(replica)
+    assert "op_conductor_replica 1" in fetch(port, "/metrics").splitlines()
