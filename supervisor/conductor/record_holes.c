@@ -15,7 +15,8 @@ static bool shows_missed_gossip(const struct conductor *c, const struct msg_node
     const bool is_imported = result->rc == NODE_OK || result->rc == NODE_AHEAD;
     const bool is_quick = result->duration_us / result->posted_count < LIMIT_GOSSIP_MS * 1000;
     const bool has_stood_still = c->facts.node.moved_ns <= replay->awaited_ns;
-    return is_imported && is_quick && (replay->kind == REPLAY_CURRENT || has_stood_still);
+    return facts_judges_gossip(&c->facts) && is_imported && is_quick &&
+           (replay->kind == REPLAY_CURRENT || has_stood_still);
 }
 
 void record_holes_on_replay(struct conductor *c, const struct msg_node_result *result)
@@ -59,7 +60,7 @@ void record_holes(struct conductor *c)
     struct hole_report others[CLUSTER_SERVERS_MAX];
     unsigned count = 0;
     watch_op_node(c);
-    /* Replicas count here, because they show best what users receive. */
+    /* Replicas count here, because a block that gossip has brought to one of them is no hole. */
     for (const struct page_server *s = k->view.servers; s < k->view.servers + k->view.server_count; s++)
         if (strcmp(s->id, k->self_id) != 0 && s->report_age_ms <= LIMIT_REPORT_AGE_MS &&
             s->report.reason != READY_OTHER_CHAIN)

@@ -138,9 +138,9 @@ def a_replica_has_no_say_about_the_signer(s):
         for n in followers:
             n.ctl("node", "stop", "--yes")
         s.cut_gossip(replica)
-        cl.wait_for(lambda: entry(lead, replica)["record"]["failover"]["gossip"] == "missing", 20, "missing gossip")
-        s.wait_moving(10)
-        assert "blocks_not_published" not in findings(lead)
+        s.wait_moving(14)
+        s.wait_caught_up(replica)
+        assert not {"blocks_not_published", "gossip_missing", "replica_not_following"} & set(findings(lead))
     for n in followers:
         n.ctl("node", "start")
     s.switch(replica, gossip_drop_in=0)

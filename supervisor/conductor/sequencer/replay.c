@@ -11,6 +11,8 @@ void replay_watch_gossip(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const uint64_t number = f->node.health.unsafe_head.number;
+    if (!facts_judges_gossip(f))
+        return;
     /* A head that op-node has derived from L1 says nothing about gossip. */
     const bool is_derived = number <= max_u64(f->node.health.safe_head.number, f->node.health.local_safe_head.number);
     if (q->gossip.term != f->cluster.last.term)
@@ -26,13 +28,20 @@ void replay_watch_gossip(struct sequencer *q)
 static bool is_overdue(const struct sequencer *q)
 {
     const struct facts *f = q->facts;
+    const struct replay *replay = &q->replay;
+    if (f->node.health.unsafe_head.number >= replay->awaited.number)
+        return false;
+    /* A replica does not wait for gossip, because it must have a missing block before the next one arrives. The nodes
+     * behind it then ask its execution client for the parent, and op-geth disconnects for 35 s from a peer that lacks
+     * it. healthd posts nothing if op-node has the block by now. */
+    if (!facts_judges_gossip(f))
+        return true;
     /* A block is replayed if gossip has not delivered it within gossip_wait_ns(). The last reported head of op-node may
      * be a second old, however, so op-node may already have the block. While gossip has been delivering every block,
      * the block therefore counts as missing only if a health check made after the wait shows that. Once gossip has
      * missed a block, the end of the wait is enough. */
     const uint64_t seen_ns = q->gossip.misses == 0 ? f->node.health.checked_mono_ns : f->now_ns;
-    return f->node.health.unsafe_head.number < q->replay.awaited.number &&
-           seen_ns >= q->replay.awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
+    return seen_ns >= replay->awaited_ns + gossip_wait_ns(&q->gossip, f->progress.interval_ns, f->now_ns);
 }
 
 /* Returns the newest block that a replay should deliver. q->plan.replay_to is the newest block that op-node may be
@@ -147,7 +156,8 @@ void replay_on_result(struct sequencer *q, const struct msg_node_result *res)
     /* A rise of op-node's head resets the backoff even if the replay has failed, because a replay of many blocks may
      * time out although op-node imports them. */
     bool has_moved = res->head.number > replay->posted_from;
-    note_gossip(q, res);
+    if (facts_judges_gossip(q->facts))
+        note_gossip(q, res);
     if (has_moved && res->rc != NODE_BAD_HASH && !missing_blocks_head_is_unusable(q))
         replay->failures = 0;
     /* While `posted_above` is set, op-node is suspected of rejecting the replayed blocks. Only NODE_TIMEOUT and
