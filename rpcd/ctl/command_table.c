@@ -82,7 +82,8 @@ const struct command command_table[] = {
      .manual = "planning.md#sizing"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .summary = "wait until this node is ready to take over",
      .description =
-         "Waits until this node knows a leader and is ready to take over sequencing, or is a witness. Use it between "
+         "Waits until this node knows a leader and is ready to take over sequencing. A witness passes too, as does a "
+         "replica that follows the chain. Use it between "
          "the steps of a rolling upgrade. On timeout it exits with 4, or with 3 if the conductor is unreachable.\n\n"
          "A ready node can still have a wrong sequencer key. To test that, transfer leadership to it and use "
          "`--publishing`, which also exits with 4 if the node loses leadership.",
@@ -236,8 +237,7 @@ const struct command command_table[] = {
      .description = "Restarts the managed op-node. A leader transfers leadership.\n\n"
                     "With `--rolling`, it restarts the followers' op-nodes one at a time, transfers leadership, checks "
                     "that the new leader's blocks are accepted and arrive by gossip, and then restarts the former "
-                    "leader's op-node. It "
-                    "aborts at the first step that fails.",
+                    "leader's op-node. It aborts at the first step that fails, and leaves replicas out.",
      .risks = "Without `--rolling`, the chain stalls if this node is the leader and no other voter is ready.",
      .examples = "conductorctl node restart --node seq-2\n"
                  "conductorctl node restart --rolling",

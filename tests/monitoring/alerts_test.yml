@@ -320,6 +320,8 @@ tests:
     interval: 5s
     input_series:
       - {series: 'op_conductor_node_on_orphaned_blocks{job="conductors",instance="a"}', values: '1x6 0x5 1x50'}
+      - {series: 'op_conductor_node_on_orphaned_blocks{job="conductors",instance="replica"}', values: '1x60'}
+      - {series: 'op_conductor_replica{job="conductors",instance="replica"}', values: '1x60'}
     alert_rule_test:
       - {eval_time: 100s, alertname: OpConductorOnOrphanedBlocks}
       - eval_time: 3m

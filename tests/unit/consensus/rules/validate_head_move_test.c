@@ -377,6 +377,19 @@ static void evidence_must_be_current_and_unopposed(void **state)
     }
 }
 
+static void a_replica_on_the_committed_chain_prevents_no_return(void **state)
+{
+    (void)state;
+    lose_the_builder(REWIND_L1_REORG, 111);
+    sees_orphaned_replacements(&members.of[1]);
+    sees_orphaned_replacements(&members.of[2]);
+    members.of[3] = (struct member_report){.is_recent = true, .is_node_up = true, .head = make_block(116, 2)};
+    members.count = 4;
+    assert_int_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+    members.of[3].is_replica = true;
+    assert_int_not_equal(validate_in_a_stall().evidence.kind, EVIDENCE_NONE);
+}
+
 /* Returns the number of the block that counts as derived anew after this report of the first member. */
 static uint64_t observe(struct rederivation *r, uint64_t head, uint64_t safe, uint64_t l1_head)
 {
@@ -534,6 +547,7 @@ int main(void)
         MEMBERS_TEST(each_voter_needs_evidence_that_fits_the_reason),
         MEMBERS_TEST(a_discarded_block_without_a_record_needs_evidence_too),
         MEMBERS_TEST(evidence_must_be_current_and_unopposed),
+        MEMBERS_TEST(a_replica_on_the_committed_chain_prevents_no_return),
         MEMBERS_TEST(only_a_derivation_after_the_rewind_is_new),
         MEMBERS_TEST(a_head_whose_commit_failed_yields_to_a_quorums_branch),
         MEMBERS_TEST(another_block_in_place_of_an_adopted_head_keeps_no_history),

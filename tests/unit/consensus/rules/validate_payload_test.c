@@ -418,6 +418,18 @@ static void only_block_1_need_not_wait_for_a_member_that_never_started(void **st
     assert_int_equal(ask(&later).action, PAYLOAD_RETRY);
 }
 
+static void the_first_block_waits_for_no_replica_but_stays_above_its_head(void **state)
+{
+    const struct payload_input in = question(2, 1, 1);
+    (void)state;
+    make_chain(0, false);
+    members.of[0].head = members.of[1].head = make_block(0, 1);
+    members.of[2] = (struct member_report){.is_replica = true};
+    assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
+    members.of[2].head = make_block(2, 1);
+    assert_int_equal(ask(&in).action, PAYLOAD_REJECT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -439,6 +451,7 @@ int main(void)
         cmocka_unit_test_setup(an_idle_leader_extends_nothing, setup),
         cmocka_unit_test_setup(only_an_operators_rewind_can_be_undone_without_the_permit, setup),
         cmocka_unit_test_setup(only_block_1_need_not_wait_for_a_member_that_never_started, setup),
+        cmocka_unit_test_setup(the_first_block_waits_for_no_replica_but_stays_above_its_head, setup),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     block_index_free(indexed_chain);
