@@ -32,13 +32,19 @@ static void send_result(struct core *core, struct commits *commits, const struct
     if (rc != 0) {
         snprintf(result.text, sizeof result.text, "%s", text != NULL ? text : err_text(rc));
         commits->failed_total++;
-    } else {
-        commits->ok_total++;
-        commits->last_number = p->block.number;
-        commits->last_timestamp = p->timestamp;
-        commits->last_us = (p->stamps.applied - p->stamps.copied) / 1000;
     }
     core_send_rpcd(core, MSG_COMMIT_RESULT, p->wait.request_id, &result, -1);
+}
+
+/* Records a successful commit of the current term. The supervisor takes these figures as progress in that term, so a
+ * late acknowledgement must stay out of them. Otherwise a former leader would credit its successor with one block too
+ * many, and a leader that is elected again would seem to have committed its first block already. */
+static void note_progress(struct commits *commits, const struct commit *p)
+{
+    commits->ok_total++;
+    commits->last_number = p->block.number;
+    commits->last_timestamp = p->timestamp;
+    commits->last_us = (p->stamps.applied - p->stamps.copied) / 1000;
 }
 
 /* Returns whether the commit's block is on the committed chain, now that the commit's log entry has been applied. For a
@@ -62,8 +68,13 @@ static void finish(struct core *core, struct log_wait *w, int rc)
         text = "the unsafe head moved before the payload was applied";
     }
     acknowledgements_answer(&commits->acknowledgements, w->term, p->block.hash, rc == 0);
-    if (rc == 0)
+    if (rc == 0 && core_view(core).term == w->term) {
         last_block_on_commit(core, commits->last_blocks, w->term);
+        note_progress(commits, p);
+    } else if (rc == 0) {
+        LOG_INFO("Acknowledging a block that was committed after this node's term had ended",
+                 LOG_U("number", p->block.number), LOG_HASH("hash", p->block.hash), LOG_U("term", w->term));
+    }
     send_result(core, commits, p, rc, text);
 }
 
@@ -324,6 +335,7 @@ void commit_request(struct core *core, struct commits *commits, struct chan_msg 
     if (rc != 0)
         goto out;
     p.stamps.proposed = clock_mono_ns();
+    p.wait.outlives_term = !p.is_duplicate;
     *slot = p;
     log_wait_start(core, &slot->wait);
 out:

@@ -7,13 +7,25 @@
  *    as possible evidence.
  * 3. The entry is proposed. It names the head that it was validated against, and every member ignores it if the head
  *    differs when the entry is applied.
- * 4. The commit succeeds when this node has applied the entry in the term in which it was proposed, and the state
- *    machine has accepted it. A change of term or the deadline fails the commit, although the entry may still be
- *    committed later.
+ * 4. The commit succeeds when this node has applied that entry, and the state machine has accepted it. It fails when
+ *    the entry is known to be lost, when a snapshot has skipped it, or at the deadline. In the last two cases the entry
+ *    may be committed all the same.
+ *
+ * The end of the term does not fail the commit. Suppose that the followers store the entry, hear nothing more, and
+ * elect a leader. That leader commits the block and builds on it, but only the op-node that built the block signs and
+ * gossips it. If its commit failed, replicas would never receive the block. The former leader therefore answers with
+ * success when it applies the entry as a follower, which is a late acknowledgement.
+ *
+ * That is safe because no other member can tell it from a timely acknowledgement that was slow to reach op-node. They
+ * all count the block as acknowledged unless its proposer reports otherwise, which it never does while a call for the
+ * block is unanswered (acknowledgements.h). The entry also precedes every entry of a later leader, so the head at which
+ * that leader starts its sequencer, halts the chain or hands it back to Go includes the block. If that leader rewinds
+ * first, it needs the same evidence as for any acknowledged block. tests/model/late_acknowledgement.pml checks this.
  *
  * op-node retries a failed commit. If the chain already has the block, a barrier entry is proposed instead of a second
  * copy. The barrier proves that this node still leads and that the earlier entry is committed. The block hash thus
- * does the job of the client sessions in section 6.3 of the Raft dissertation.
+ * does the job of the client sessions in section 6.3 of the Raft dissertation. Such a retry does fail when the term
+ * ends, so a former leader acknowledges no block but the one in its own entry.
  *
  * The leader records which blocks of its term were never acknowledged. op-node has not published those, so they may be
  * replaced without an unsafe reorg.
@@ -53,11 +65,11 @@ struct commits {
     struct commit in_flight[COMMITS_IN_FLIGHT_MAX];
     struct acknowledgements acknowledgements;
     struct granted_permit permit;
-    bool is_sequencing;        /* The last status report shows this node as sequencing. */
-    bool is_idle;              /* The last status report shows this node as neither paused nor sequencing. */
-    bool client_commits_first; /* It also shows that op-node gossips no block whose commit has failed. */
-    uint64_t ok_total, failed_total;
-    uint64_t future_total; /* Blocks that were rejected only because their timestamp is in the future. */
+    bool is_sequencing;              /* The last status report shows this node as sequencing. */
+    bool is_idle;                    /* The last status report shows this node as neither paused nor sequencing. */
+    bool client_commits_first;       /* It also shows that op-node gossips no block whose commit has failed. */
+    uint64_t ok_total, failed_total; /* A late acknowledgement counts in neither. */
+    uint64_t future_total;           /* Blocks that were rejected only because their timestamp is in the future. */
     uint64_t next_clock_warning_ms, next_level_warning_ms;
     uint64_t last_us; /* The time from copying the payload to applying its entry, for the last successful commit. */
     uint64_t last_number, last_timestamp; /* The block of that commit. */

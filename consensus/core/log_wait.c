@@ -29,16 +29,29 @@ static void end(struct core *core, struct log_wait *w, int rc)
     w->done(core, w, rc);
 }
 
+/* Returns whether this node will never apply the awaited entry, now that it has applied another one. Either a snapshot
+ * has skipped the entry, or the committed log has reached a later term without it.
+ *
+ * Waiting for the entry's own index would not do. A leader appends entries 10 and 11, and loses both in an election.
+ * Entry 10 is then the first of the new term, and there is no entry 11 until a sequencer commits a block. If this node
+ * has won the election, that sequencer is the caller that is waiting here. */
+static bool is_passed_over(const struct log_wait *w, uint64_t index, uint64_t term)
+{
+    return index > w->index || term > w->term;
+}
+
 void log_wait_on_applied(struct core *core, uint64_t index, uint64_t term, enum proposal_result result,
                          uint64_t quorum_ns)
 {
     for (struct log_wait *w = core->waits, *next; w != NULL; w = next) {
         next = w->next;
-        if (w->index != index)
-            continue;
-        w->result = result;
-        w->quorum_ns = quorum_ns;
-        end(core, w, w->term == term ? 0 : OC_ELOST);
+        if (w->index == index) {
+            w->result = result;
+            w->quorum_ns = quorum_ns;
+            end(core, w, w->term == term ? 0 : OC_ELOST);
+        } else if (w->outlives_term && is_passed_over(w, index, term)) {
+            end(core, w, OC_ELOST);
+        }
     }
 }
 
@@ -46,8 +59,11 @@ void log_wait_on_view(struct core *core, const struct driver_view *view)
 {
     for (struct log_wait *w = core->waits, *next; w != NULL; w = next) {
         next = w->next;
-        if (view->state != RAFT_ROLE_LEADER || view->term != w->term)
-            end(core, w, view->state == RAFT_ROLE_STOPPED ? OC_ESHUTDOWN : OC_ELOST);
+        const bool has_term_ended = view->state != RAFT_ROLE_LEADER || view->term != w->term;
+        if (view->state == RAFT_ROLE_STOPPED)
+            end(core, w, OC_ESHUTDOWN);
+        else if (has_term_ended && !w->outlives_term)
+            end(core, w, OC_ELOST);
     }
 }
 

@@ -2,11 +2,15 @@
  * has succeeded, so an unacknowledged block can be replaced without an unsafe reorg. Only the leader that proposed a
  * block has this information, which a restart erases. Every other block counts as acknowledged.
  *
- * During the block's term, the proposer answers every commit call itself. Afterwards, any later leader can acknowledge
- * the block when an op-node retries its commit. That leader must first commit a barrier (driver_commit_barrier()),
- * which the proposer applies like any other entry. The proposer therefore knows that the consensus head is still
- * unacknowledged for as long as its own entry set that head, and it has applied no such barrier of another term since.
- * The knowledge covers only the entries that the proposer has applied. tests/model/failed_commit.pml checks this. */
+ * The proposer itself answers every commit call that arrives during the block's term. The call that proposed the block
+ * may outlast the term, and the block stays ACK_PENDING until that call is answered. This happens at the latest when
+ * the proposer applies the entry, and so before it can report anything about the block or propose in a later term.
+ *
+ * After the term, any later leader can acknowledge the block when an op-node retries its commit. That leader must first
+ * commit a barrier (driver_commit_barrier()), which the proposer applies like any other entry. The proposer therefore
+ * knows that the consensus head is still unacknowledged for as long as its own entry set that head, and it has applied
+ * no such barrier of another term since. The knowledge covers only the entries that the proposer has applied.
+ * tests/model/failed_commit.pml checks this. */
 #ifndef OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 #define OC_CONSENSUS_STATE_ACKNOWLEDGEMENTS_H
 

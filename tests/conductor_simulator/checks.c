@@ -103,6 +103,17 @@ void check_members(struct host *h)
         world_fail(h->world, "%s: %s", h->options.server_id, wrong);
 }
 
+/* A late acknowledgement protects its block like any other. It is no progress, because the leader of an earlier term
+ * built the block, so it extends no bound of check_progress.c. It may also follow acknowledgements of newer blocks. */
+static void note_late_acknowledgement(struct world *w, uint32_t block)
+{
+    w->late_acked_count++;
+    if (w->shown_job == w->blocks[block].job)
+        w->shown_job = 0;
+    if (!block_is_ancestor(w, block, w->last_acked))
+        w->last_acked = w->last_sent = block;
+}
+
 void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
 {
     struct world *w = h->world;
@@ -138,12 +149,19 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
                    b->id.number);
     if (b->acked_ms != 0)
         return;
-    truth_note_block(h);
-    builder_note_acknowledged(w, b);
+    const bool is_late = entry_term(e) != v.term;
+    if (!is_late) {
+        truth_note_block(h);
+        builder_note_acknowledged(w, b);
+    }
     *at = block;
     b->acked_ms = w->now_ms;
-    world_log(w, h, "block %" PRIu64 " (%u) is acknowledged, on origin %" PRIu64 " (%u)", b->id.number, block,
-              w->l1.blocks[b->origin].number, b->origin);
+    world_log(w, h, "block %" PRIu64 " (%u) is acknowledged%s, on origin %" PRIu64 " (%u)", b->id.number, block,
+              is_late ? " late" : "", w->l1.blocks[b->origin].number, b->origin);
+    if (is_late) {
+        note_late_acknowledgement(w, block);
+        return;
+    }
     w->acked_count++;
     if (w->last_acked_ms != 0 && w->now_ms - w->last_acked_ms > w->longest_gap_ms)
         w->longest_gap_ms = w->now_ms - w->last_acked_ms;

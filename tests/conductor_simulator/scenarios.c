@@ -418,6 +418,7 @@ static const struct scenario SCENARIOS[] = {
     {"a slow standby", scenario_slow_standby, 30, false},
     {"a failed promotion", scenario_failed_promotion, 30, false},
     {"replacements among faults", scenario_replacements_among_faults, 100, false},
+    {"an election during a commit", scenario_election_during_commit, 0, false},
     {"refused commits", scenario_refused_commits, 0, false},
     {"a wedged follower", scenario_wedged_follower, 0, false},
     {"a rewind among rejected starts", scenario_rewind_among_rejected_starts, 0, true},

@@ -59,6 +59,9 @@ void scenario_wrong_parents(struct world *w);
 /* ---- scenarios_clocks.c ---- */
 void scenario_slow_clocks(struct world *w);
 
+/* ---- scenarios_commits.c ---- */
+void scenario_election_during_commit(struct world *w);
+
 /* ---- scenarios_starts.c: clients that reject a start or ignore a stop ---- */
 void scenario_refused_commits(struct world *w);
 void scenario_wedged_follower(struct world *w);

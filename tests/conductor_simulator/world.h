@@ -331,6 +331,7 @@ struct world {
     /* what was acknowledged: the newest block of each height, and how far */
     uint32_t *acked_at; /* by block number; 0: none */
     uint64_t acked_count, last_acked_ms, longest_gap_ms;
+    uint64_t late_acked_count; /* Blocks that were acknowledged after their term. `acked_count` omits them. */
     uint32_t last_acked;
     uint32_t chain_head; /* of consensus, after the newest entry that was applied anywhere */
     bool has_chain;

@@ -132,6 +132,30 @@ def leader_answer_after_a_freeze(s):
         s.c.stop()
 
 
+@scenario(form=False, flags=["--raft.heartbeat-timeout=1s", "--rpc.commit-timeout=30s"],
+          sim=["--conductor.rpc-timeout-ms=30000"])
+def commit_outlives_an_election(s):
+    """The followers store a block, but their replies do not reach the leader, and they elect another one. When the link
+    returns, the former leader acknowledges the block, so its op-node gossips it and the chain has no hole.
+
+    The election timeout spans several blocks, so that a commit begins before the leader steps down. The commit's
+    timeouts are long, so that the result does not depend on how fast the election is."""
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as net:
+        s.begin()
+        old = s.c.wait_sequencer()
+        first = s.chain_head()
+        net.set_incoming(old.name, blocked=True)
+        cl.wait_for(lambda: any(cl.answers(n, "conductor_leader") for n in s.others(old)), 20, "a new leader")
+        acknowledged_before = s.count(old, "acknowledged")
+        net.heal()
+        cl.wait_for(lambda: not old.sequencing(), 20, "the former leader's sequencer to stop")
+        s.wait_moving(3)
+        numbers = {e["number"] for n in s.c.nodes for e in s.events(n, "acknowledged")}
+        assert set(range(first, max(numbers))) - numbers == set()
+        assert s.count(old, "acknowledged") == acknowledged_before + 1
+        s.c.stop()
+
+
 @scenario(form=False)
 def reset_connections_on_a_long_link(s):
     """A firewall resets the connections to the leader, at a round trip of 30 ms. Nobody stands for election."""

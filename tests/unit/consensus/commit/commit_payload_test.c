@@ -192,6 +192,7 @@ static void a_commit_succeeds_when_its_entry_is_applied(void **state)
     assert_int_equal(stub.answers, 0);
     log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
     assert_answer(0);
+    assert_int_equal(node.commits.ok_total, 1);
 }
 
 static void another_leaders_entry_is_no_success(void **state)
@@ -210,15 +211,86 @@ static void a_head_that_moved_is_no_success(void **state)
     assert_answer(OC_ECONFLICT);
 }
 
-static void a_change_of_term_fails_the_commit_at_once(void **state)
+static void enter_next_term(enum raft_role role)
+{
+    stub.view = (struct driver_view){.state = role, .term = TERM + 1};
+    log_wait_on_view(&node.core, &stub.view);
+}
+
+static enum acknowledgement get_acknowledgement(void)
+{
+    const struct block_id block = make_block(HEAD + 1, 1);
+    return acknowledgements_get(&node.commits.acknowledgements, TERM, block.hash);
+}
+
+static void the_applied_log_decides_a_commit_that_outlives_its_term(void **state)
+{
+    static const struct {
+        const char *name;
+        enum raft_role role;
+        uint64_t index, term;
+        int rc;
+        enum acknowledgement recorded;
+    } cases[] = {
+        {"the successor commits the entry", RAFT_ROLE_FOLLOWER, INDEX, TERM, 0, ACK_YES},
+        {"this node is elected again and commits it", RAFT_ROLE_LEADER, INDEX, TERM, 0, ACK_YES},
+        {"the successor overwrites the entry", RAFT_ROLE_FOLLOWER, INDEX, TERM + 1, OC_ELOST, ACK_NEVER},
+        {"the next term begins below the entry", RAFT_ROLE_LEADER, INDEX - 1, TERM + 1, OC_ELOST, ACK_NEVER},
+        {"a snapshot has skipped the entry", RAFT_ROLE_FOLLOWER, INDEX + 1, TERM, OC_ELOST, ACK_NEVER},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        setup(state);
+        request();
+        enter_next_term(cases[i].role);
+        log_wait_on_applied(&node.core, INDEX - 2, TERM, PROPOSAL_ACCEPTED, 0);
+        if (stub.answers != 0 || get_acknowledgement() != ACK_PENDING)
+            fail_msg("%s: the commit did not wait", cases[i].name);
+        log_wait_on_applied(&node.core, cases[i].index, cases[i].term, PROPOSAL_ACCEPTED, 0);
+        if (stub.answers != 1 || stub.answer.rc != cases[i].rc || get_acknowledgement() != cases[i].recorded)
+            fail_msg("%s: %u answers, code %d", cases[i].name, stub.answers, stub.answer.rc);
+    }
+}
+
+static void a_former_leader_keeps_the_deadline(void **state)
 {
     (void)state;
     request();
+    enter_next_term(RAFT_ROLE_FOLLOWER);
+    log_wait_tick(&node.core, deadline_ns);
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_answer(OC_EDEADLINE);
+    assert_int_equal(get_acknowledgement(), ACK_NEVER);
+}
+
+static void a_stop_of_raft_fails_the_commit_at_once(void **state)
+{
+    (void)state;
+    request();
+    enter_next_term(RAFT_ROLE_STOPPED);
+    assert_answer(OC_ESHUTDOWN);
+}
+
+static void a_retry_fails_when_its_term_ends(void **state)
+{
+    (void)state;
+    request_number(HEAD);
     log_wait_on_view(&node.core, &stub.view);
     assert_int_equal(stub.answers, 0);
-    stub.view.term++; /* leads again, and its log may have lost the entry meanwhile */
-    log_wait_on_view(&node.core, &stub.view);
+    enter_next_term(RAFT_ROLE_FOLLOWER);
     assert_answer(OC_ELOST);
+}
+
+static void a_late_acknowledgement_is_no_progress_of_the_new_term(void **state)
+{
+    (void)state;
+    last_block_request(&node.core, &node.last_blocks, &(struct msg_last_block){.term = TERM, .is_wanted = 1});
+    request();
+    enter_next_term(RAFT_ROLE_LEADER);
+    log_wait_on_applied(&node.core, INDEX, TERM, PROPOSAL_ACCEPTED, 0);
+    assert_answer(0);
+    assert_int_equal(node.commits.ok_total, 0);
+    assert_int_equal(node.commits.failed_total, 0);
+    assert_int_equal(stub.last_blocks, 0);
 }
 
 static void every_commit_is_answered_by_its_deadline(void **state)
@@ -334,7 +406,11 @@ int main(void)
         T(a_commit_succeeds_when_its_entry_is_applied),
         T(another_leaders_entry_is_no_success),
         T(a_head_that_moved_is_no_success),
-        T(a_change_of_term_fails_the_commit_at_once),
+        T(the_applied_log_decides_a_commit_that_outlives_its_term),
+        T(a_former_leader_keeps_the_deadline),
+        T(a_stop_of_raft_fails_the_commit_at_once),
+        T(a_retry_fails_when_its_term_ends),
+        T(a_late_acknowledgement_is_no_progress_of_the_new_term),
         T(every_commit_is_answered_by_its_deadline),
         T(an_expired_commit_is_not_proposed),
         T(only_a_leader_accepts_commits),
