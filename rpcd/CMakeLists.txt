@@ -12,11 +12,17 @@ file(GLOB OC_FINDINGS_SOURCES CONFIGURE_DEPENDS fields/*.c report/*.c findings/*
 add_library(oc_findings STATIC ${OC_FINDINGS_SOURCES})
 target_link_libraries(oc_findings PUBLIC oc_shared PkgConfig::CJSON)
 
+# The decisions about commits and conductor_leader do no I/O, so the conductor simulator links them too.
+file(GLOB OC_RPCD_COMMIT_SOURCES CONFIGURE_DEPENDS commit/*.c)
+add_library(oc_rpcd_commit STATIC ${OC_RPCD_COMMIT_SOURCES})
+target_link_libraries(oc_rpcd_commit PUBLIC oc_shared)
+
 file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c core/*.c status/*.c rpc/*.c methods/*.c metrics/*.c shadow/*.c
      status_page/*.c)
 list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
 add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
-target_link_libraries(oc_rpcd PUBLIC oc_findings oc_outbound oc_http oc_loop PkgConfig::CJSON PkgConfig::CRYPTO)
+target_link_libraries(oc_rpcd PUBLIC oc_rpcd_commit oc_findings oc_outbound oc_http oc_loop
+                                     PkgConfig::CJSON PkgConfig::CRYPTO)
 
 add_executable(op-conductor-rpcd main.c)
 target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_sandbox)
@@ -24,7 +30,7 @@ install(TARGETS op-conductor-rpcd DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-con
 
 # The flashblocks relay shares status.c with rpcd, so that both read leadership in the same way.
 add_executable(op-conductor-relay relay/gate.c relay/main.c relay/relay.c status/status.c)
-target_link_libraries(op-conductor-relay PRIVATE oc_outbound oc_websocket oc_loop oc_sandbox)
+target_link_libraries(op-conductor-relay PRIVATE oc_rpcd_commit oc_outbound oc_websocket oc_loop oc_sandbox)
 install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # conductorctl shares the method table and the tokens with rpcd.

@@ -1,5 +1,6 @@
 #include "rpcd/methods/commit_calls.h"
 
+#include "rpcd/commit/commit_decisions.h"
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/decode_payload.h"
@@ -8,7 +9,6 @@
 #include "rpcd/metrics/call_metrics.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "shared/base/min_max.h"
 #include "shared/payload/size_limits.h"
 
 #include <stdio.h>
@@ -17,20 +17,9 @@
 #include <strings.h>
 
 #define COMMITS_MAX 64
-/* rpcd holds a commit back while no leader is known, or while this node leads but cannot commit, as during a leadership
- * transfer. It checks at this interval whether held commits can be sent to consensus. */
-#define HOLD_PERIOD_MS 2
-/* The delay before a commit is sent again after a transient error from consensus. */
-#define RETRY_NS UINT64_C(5000000)
 /* How long after a commit's deadline rpcd still waits for consensus before it frees the payload. The supervisor
  * replaces a hung consensus process much sooner. */
 #define ANSWER_MAX_NS UINT64_C(60000000000)
-/* Some clients retry a refused commit in a busy loop. A retry counts as a repeat if it arrives within REPEAT_SOON_NS of
- * the refusal, which is sooner than op-node itself would retry. From the REPEATS_BEFORE_DELAY-th consecutive repeat on,
- * rpcd delays each repeat by REPEAT_DELAY_NS. */
-#define REPEAT_SOON_NS UINT64_C(25000000)
-#define REPEAT_DELAY_NS UINT64_C(250000000)
-#define REPEATS_BEFORE_DELAY 8
 #define MS UINT64_C(1000000)
 /* The size of the parent beacon block root, which precedes the payload in an SSZ envelope. */
 #define SSZ_ENVELOPE_ROOT_BYTES 32
@@ -43,12 +32,9 @@ struct commit {
     struct rpc_call *call;
     struct http_request *binary;
     struct commit_record record;
-    uint64_t deadline_ns, hold_until_ns, retry_ns;
+    struct pending_commit state;
     struct commit_stamps stamps;
     uint64_t sent_ns;
-    bool is_sent;
-    int last_rc; /* The transient error of the last attempt, or 0 if there was none or the channel closed. */
-    char last_text[TEXT_SIZE];
 };
 
 struct commits {
@@ -57,10 +43,7 @@ struct commits {
     uint32_t count, held_count;
     uv_timer_t timer;
     uint64_t memfd_bytes;
-    struct block_id refused; /* The block of the most recently refused commit. */
-    uint64_t refused_ns;
-    uint64_t notified_ns; /* When MSG_FOLLOWER_COMMIT was last sent. */
-    unsigned repeats;     /* The number of consecutive immediate retries of the refused block. */
+    struct recent_commits recent;
 };
 
 struct commits *commits_new(struct rpcd *app)
@@ -94,11 +77,6 @@ void commit_note_unreadable(struct rpcd *app, const struct http_request *req, co
     failed_commits_add_unreadable(&app->status.failed_commits, from, reason, clock_mono_ms());
 }
 
-static bool is_answered(const struct commit *c)
-{
-    return c->call == NULL && c->binary == NULL;
-}
-
 static void release(struct commit *c)
 {
     struct commits *cs = c->all;
@@ -107,7 +85,7 @@ static void release(struct commit *c)
     if (c->next != NULL)
         c->next->link = c->link;
     cs->count--;
-    if (!c->is_sent)
+    if (!c->state.is_sent)
         cs->held_count--;
     free(c);
 }
@@ -117,21 +95,18 @@ static void answer(struct commit *c, int rc, const char *text)
     struct rpc_call *call = c->call;
     struct http_request *binary = c->binary;
     struct rpcd *app = c->all->app;
-    if (is_answered(c))
+    const uint64_t now_ns = clock_mono_ns();
+    if (!commit_note_answer(&c->state, &c->all->recent, rc, now_ns))
         return;
     c->call = NULL;
     c->binary = NULL;
-    uint64_t took_ns = clock_mono_ns() - c->stamps.first_byte;
+    uint64_t took_ns = now_ns - c->stamps.first_byte;
     metrics_count_commit(app->metrics, rc == 0, binary != NULL, took_ns, c->record.len);
     commit_history_add(&app->status.commits, c->record.block.number, clock_wall_ms(), took_ns / 1000, rc == 0);
-    if (rc != 0) {
-        if (rc == OC_EVERSION) /* The cluster's feature level is too low for this payload's format. */
-            commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
-        else
-            failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
-        c->all->refused = c->record.block;
-        c->all->refused_ns = clock_mono_ns();
-    }
+    if (rc == OC_EVERSION) /* The cluster's feature level is too low for this payload's format. */
+        commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
+    else if (rc != 0)
+        failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
     if (call != NULL && rc == 0)
         rpc_reply_null(call);
     else if (call != NULL)
@@ -157,17 +132,10 @@ static bool is_caller_gone(const struct commit *c)
 
 /* ---- holding, and sending to consensus ---- */
 
-enum commit_action commit_choose_action(const struct page_consensus *consensus, bool has_channel, const char *self_id)
+/* Returns `page`, or NULL if the shared page of consensus is stale. */
+static const struct page_consensus *read_leadership(const struct commits *cs, struct page_consensus *page)
 {
-    if (consensus == NULL)
-        return COMMIT_HOLD;
-    if (consensus->state == RAFT_ROLE_STOPPED)
-        return COMMIT_REFUSE_STOPPED;
-    if (consensus->state == RAFT_ROLE_LEADER)
-        return has_channel && consensus->leader_ready != 0 && consensus->transferring == 0 ? COMMIT_SEND : COMMIT_HOLD;
-    if (consensus->leader_id[0] != '\0' && strcmp(consensus->leader_id, self_id) != 0)
-        return COMMIT_REFUSE_OTHER;
-    return COMMIT_HOLD;
+    return status_read_leadership(&cs->app->status, page) ? page : NULL;
 }
 
 static void on_result(void *ctx, int rc, const void *body, int *fd);
@@ -180,15 +148,15 @@ static bool send_commit(struct commit *c, uint64_t now_ns)
     struct msg_commit msg = {
         .offset = c->record.offset,
         .len = c->record.len,
-        .deadline_mono_ns = c->deadline_ns,
+        .deadline_mono_ns = c->state.deadline_ns,
         .block = c->record.block,
         .stamps = c->stamps,
     };
     int rc = channels_request(cs->app->channels, ROLE_CONSENSUS, MSG_COMMIT, &msg, c->record.fd,
-                              c->deadline_ns + ANSWER_MAX_NS, on_result, c);
+                              c->state.deadline_ns + ANSWER_MAX_NS, on_result, c);
     if (rc < 0)
         return false;
-    c->is_sent = true;
+    commit_note_sent(&c->state);
     c->sent_ns = now_ns;
     cs->held_count--;
     return true;
@@ -196,38 +164,20 @@ static bool send_commit(struct commit *c, uint64_t now_ns)
 
 /* Handles a commit that is not yet sent: sends it to consensus, refuses it, or keeps it waiting for a leader. A refusal
  * frees `c`. */
-static void advance_commit(struct commit *c, uint64_t now_ns)
+static void advance_commit(struct commit *c, const struct page_consensus *consensus, uint64_t now_ns)
 {
-    struct commits *cs = c->all;
-    struct page_consensus consensus;
-    if (is_caller_gone(c)) {
-        finish(c, OC_ECLOSED, "the caller disconnected");
-        return;
+    const struct rpcd *app = c->all->app;
+    struct commit_facts facts = {.consensus = consensus,
+                                 .self_id = app->config.common.server_id,
+                                 .can_send = channels_have_consensus(app->channels),
+                                 .is_caller_gone = is_caller_gone(c)};
+    struct commit_decision decision = commit_decide_held(&c->state, &facts, now_ns);
+    if (decision.action == COMMIT_SEND && !send_commit(c, now_ns)) {
+        facts.can_send = false;
+        decision = commit_decide_held(&c->state, &facts, now_ns);
     }
-    if (now_ns < c->retry_ns)
-        return;
-    bool is_fresh = status_read_leadership(&cs->app->status, &consensus);
-    switch (commit_choose_action(is_fresh ? &consensus : NULL, channels_have_consensus(cs->app->channels),
-                                 cs->app->config.common.server_id)) {
-    case COMMIT_REFUSE_OTHER:
-        finish(c, OC_ENOTLEADER, err_text(c->last_rc == OC_ELOST ? OC_ELOST : OC_ENOTLEADER));
-        return;
-    case COMMIT_REFUSE_STOPPED:
-        finish(c, OC_ESHUTDOWN, err_text(OC_ESHUTDOWN));
-        return;
-    case COMMIT_SEND:
-        if (send_commit(c, now_ns))
-            return;
-        break;
-    case COMMIT_HOLD:
-        break;
-    }
-    if (now_ns < c->hold_until_ns && now_ns < c->deadline_ns)
-        return;
-    int rc = c->last_rc != 0 ? c->last_rc : OC_ENOTLEADER;
-    if (is_fresh && consensus.transferring != 0)
-        rc = OC_ETRANSFER;
-    finish(c, rc, rc == c->last_rc && c->last_text[0] != '\0' ? c->last_text : err_text(rc));
+    if (decision.action == COMMIT_ANSWER)
+        finish(c, decision.rc, decision.text);
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -237,12 +187,12 @@ static void set_timer(struct commits *cs)
     uint64_t delay_ms = UINT64_MAX;
     uint64_t now_ns = clock_mono_ns();
     for (const struct commit *c = cs->list; c != NULL; c = c->next) {
-        uint64_t left_ms = c->deadline_ns > now_ns ? (c->deadline_ns - now_ns) / MS + 1 : 1;
-        if (!is_answered(c) && left_ms < delay_ms)
+        uint64_t left_ms = c->state.deadline_ns > now_ns ? (c->state.deadline_ns - now_ns) / MS + 1 : 1;
+        if (!c->state.is_answered && left_ms < delay_ms)
             delay_ms = left_ms;
     }
-    if (cs->held_count > 0 && delay_ms > HOLD_PERIOD_MS)
-        delay_ms = HOLD_PERIOD_MS;
+    if (cs->held_count > 0 && delay_ms > COMMIT_HOLD_PERIOD_MS)
+        delay_ms = COMMIT_HOLD_PERIOD_MS;
     if (delay_ms == UINT64_MAX)
         uv_timer_stop(&cs->timer);
     else
@@ -251,13 +201,17 @@ static void set_timer(struct commits *cs)
 
 void commits_wake(struct commits *cs)
 {
+    struct page_consensus page;
     uint64_t now_ns = clock_mono_ns();
     for (struct commit *c = cs->list, *next; c != NULL; c = next) {
         next = c->next;
-        if (!c->is_sent)
-            advance_commit(c, now_ns);
-        else if (now_ns >= c->deadline_ns)
-            answer(c, OC_EDEADLINE, "the payload was not committed before its deadline");
+        if (!c->state.is_sent) {
+            advance_commit(c, read_leadership(cs, &page), now_ns);
+            continue;
+        }
+        const struct commit_decision decision = commit_decide_sent(&c->state, now_ns);
+        if (decision.action == COMMIT_ANSWER)
+            answer(c, decision.rc, decision.text);
     }
     set_timer(cs);
 }
@@ -265,14 +219,6 @@ void commits_wake(struct commits *cs)
 static void on_timer(uv_timer_t *timer)
 {
     commits_wake(timer->data);
-}
-
-/* Returns whether an error from consensus is transient, so that another attempt may succeed while the caller waits, for
- * example after an election. */
-static bool is_retryable(int rc)
-{
-    return rc == OC_ECLOSED || rc == OC_ETRANSFER || rc == OC_ENOTLEADER || rc == OC_ELOST || rc == OC_EFULL ||
-           rc == OC_ENOTYET;
 }
 
 static void on_result(void *ctx, int rc, const void *body, int *fd)
@@ -287,18 +233,11 @@ static void on_result(void *ctx, int rc, const void *body, int *fd)
     result.text[sizeof result.text - 1] = '\0';
     if (rc == 0 && result.rc == 0)
         metrics_count_commit_stages(cs->app->metrics, &result.stamps, c->sent_ns, now_ns);
-    /* A block that consensus itself keeps putting off fails with that reason. Another attempt could end at the
-     * deadline, and the caller would learn only of a timeout. */
-    const uint64_t last_try_ns = result.rc == OC_ENOTYET ? c->hold_until_ns : c->deadline_ns;
-    if (!is_answered(c) && is_retryable(result.rc) && now_ns < last_try_ns) {
-        c->is_sent = false;
+    const struct commit_decision decision = commit_decide_result(&c->state, result.rc, result.text, now_ns);
+    if (decision.action == COMMIT_ANSWER)
+        finish(c, decision.rc, decision.text);
+    else
         cs->held_count++;
-        c->last_rc = result.rc == OC_ECLOSED ? 0 : result.rc;
-        memcpy(c->last_text, result.text, sizeof c->last_text);
-        c->retry_ns = now_ns + RETRY_NS;
-    } else {
-        finish(c, result.rc, result.text[0] != '\0' ? result.text : err_text(result.rc));
-    }
     set_timer(cs);
 }
 
@@ -316,8 +255,11 @@ static struct commit *commit_new(struct commits *cs, const struct http_request *
     c->stamps.first_byte = http_request_first_byte_ns(req);
     c->stamps.body_complete = http_request_complete_ns(req);
     c->stamps.parsed = parsed_ns;
-    c->deadline_ns = c->stamps.first_byte + config->commit_timeout_ms * MS;
-    c->hold_until_ns = c->stamps.first_byte + config->commit_hold_ms * MS;
+    const struct commit_arrival arrival = {.block = record->block,
+                                           .first_byte_ns = c->stamps.first_byte,
+                                           .timeout_ms = config->commit_timeout_ms,
+                                           .hold_ms = config->commit_hold_ms};
+    commit_begin(&c->state, &cs->recent, &arrival, parsed_ns);
     c->link = &cs->list;
     c->next = cs->list;
     if (c->next != NULL)
@@ -341,33 +283,15 @@ static struct commit *admit_commit(struct commits *cs, const struct http_request
     return c;
 }
 
-/* Tells the supervisor about a commit on a node that does not lead, because no admin call shows that a stopped
- * sequencer is still retrying one. */
-static void note_follower_commit(struct commits *cs, uint64_t now_ns)
-{
-    struct page_consensus consensus;
-    if (now_ns < cs->notified_ns + REPEAT_DELAY_NS)
-        return;
-    if (status_read_leadership(&cs->app->status, &consensus) && consensus.state == RAFT_ROLE_LEADER)
-        return;
-    channels_notify_supervisor(cs->app->channels, MSG_FOLLOWER_COMMIT, &(struct msg_empty){0});
-    cs->notified_ns = now_ns;
-}
-
 static void start(struct commit *c)
 {
     struct commits *cs = c->all;
-    note_follower_commit(cs, c->stamps.parsed);
+    struct page_consensus page;
+    const struct page_consensus *consensus = read_leadership(cs, &page);
+    if (commit_decide_notice(&cs->recent, consensus, c->stamps.parsed))
+        channels_notify_supervisor(cs->app->channels, MSG_FOLLOWER_COMMIT, &(struct msg_empty){0});
     metrics_count_commit_parsed(cs->app->metrics, c->stamps.parsed - c->stamps.body_complete);
-    bool is_repeat =
-        block_id_equal(&c->record.block, &cs->refused) && c->stamps.first_byte < cs->refused_ns + REPEAT_SOON_NS;
-    if (!is_repeat)
-        cs->repeats = 0;
-    else if (cs->repeats < REPEATS_BEFORE_DELAY)
-        cs->repeats++;
-    if (cs->repeats == REPEATS_BEFORE_DELAY)
-        c->retry_ns = min_u64(c->stamps.parsed + REPEAT_DELAY_NS, c->hold_until_ns);
-    advance_commit(c, clock_mono_ns());
+    advance_commit(c, consensus, clock_mono_ns());
     set_timer(cs);
 }
 

@@ -1,5 +1,6 @@
 #include "rpcd/methods/refuse_commit.h"
 
+#include "rpcd/commit/commit_decisions.h"
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "shared/base/clock.h"
@@ -50,26 +51,27 @@ static bool is_caller_waiting(const struct rpc_call *call)
     return req != NULL && !http_request_client_closed(req);
 }
 
+static void end_probe(struct held_refusal *r, bool has_answered)
+{
+    if (commit_decide_after_probe(has_answered, !is_caller_waiting(r->call)) == REFUSAL_KILL)
+        kill_node(r);
+    else
+        release(r);
+}
+
 static void on_probe(void *ctx, struct outbound_reply *result)
 {
-    struct held_refusal *r = ctx;
     struct json_span value, error;
     const bool has_answered =
         result->rc == 0 && jsonrpc_parse_answer(result->body, result->body_len, &value, &error) >= 0 && error.len == 0;
-    if (has_answered || !is_caller_waiting(r->call))
-        release(r);
-    else
-        kill_node(r);
+    end_probe(ctx, has_answered);
 }
 
 /* Sends the managed consensus client an admin call, to find out whether it is the sender of the refused commit. Returns
- * whether the admin call was sent. kona-node commits and serves admin calls in the same task, so it answers none while
- * it waits for a commit (see "commit hangs" in tests/contract). If it does answer, the commit came from another caller,
- * and the client need not be killed.
+ * whether the admin call was sent.
  *
  * Asking the execution client whether it has the block would not identify the sender, because gossip from a new leader
- * may already have replaced the block. A commit without the managed client's token may still come from that client,
- * because the operator may have given the client a conductor URL without the token. */
+ * may already have replaced the block. */
 static bool probe_node(struct held_refusal *r)
 {
     static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"admin_sequencerActive\",\"params\":[]}";
@@ -82,25 +84,21 @@ static bool probe_node(struct held_refusal *r)
     return request.body != NULL && outbound_start(app->client, &request, on_probe, r, NULL) == 0;
 }
 
-static bool must_hold(struct rpc_call *call, int rc)
+static enum refusal_action decide(struct rpc_call *call, int rc)
 {
-    struct page_supervisor supervisor;
-    /* OC_EGAP means that the block builds on an uncommitted block, which the client has already gossiped. No other node
-     * is building, so consensus can adopt both blocks, and the client need not be killed. */
-    if (rc == OC_EGAP || !is_caller_waiting(call))
-        return false;
-    /* For a malformed payload, the managed client is killed only if the commit carries that client's token. The client
-     * itself sends such a payload only after a hard fork that this release does not know, whereas any other caller can
-     * send one at any time. */
-    if (rc == OC_ESYNTAX && !rpc_call_caller(call)->is_managed_node)
-        return false;
-    return !status_read_supervisor(&call->app->status, &supervisor) || supervisor.kills_node_on_refusal != 0;
+    struct page_supervisor page;
+    const struct refusal_facts facts = {.rc = rc,
+                                        .supervisor = status_read_supervisor(&call->app->status, &page) ? &page : NULL,
+                                        .is_caller_gone = !is_caller_waiting(call),
+                                        .has_managed_token = rpc_call_caller(call)->is_managed_node};
+    return commit_decide_refusal(&facts);
 }
 
 void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char *text)
 {
     const int code = (rc == OC_ERANGE || rc == OC_ESYNTAX) && *prefix == '\0' ? JSONRPC_INVALID_PARAMS : JSONRPC_SERVER;
-    struct held_refusal *r = must_hold(call, rc) ? malloc(sizeof *r) : NULL;
+    const enum refusal_action action = decide(call, rc);
+    struct held_refusal *r = action != REFUSAL_ANSWER ? malloc(sizeof *r) : NULL;
     if (r == NULL) {
         rpc_reply_error(call, code, "%s%s", prefix, text);
         return;
@@ -108,7 +106,8 @@ void refuse_commit(struct rpc_call *call, int rc, const char *prefix, const char
     r->call = call;
     r->code = code;
     snprintf(r->text, sizeof r->text, "%s%s", prefix, text);
-    const bool has_own_token = rpc_call_caller(call)->is_managed_node;
-    if (has_own_token || !probe_node(r))
+    if (action == REFUSAL_KILL)
         kill_node(r);
+    else if (!probe_node(r))
+        end_probe(r, false);
 }

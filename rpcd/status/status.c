@@ -1,8 +1,8 @@
 #include "rpcd/status/status.h"
 
+#include "rpcd/commit/leader_answer.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
-#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 #include <errno.h>
@@ -80,19 +80,6 @@ bool status_read_leadership(const struct status *s, struct page_consensus *ret)
     return is_there;
 }
 
-/* Returns whether this node leads, has committed an entry of its term, and still has valid grants from a quorum. The
- * lease is checked against the clock here, because a consensus process that was suspended takes a moment to notice that
- * it no longer leads.
- *
- * As a safety margin, the published lease_end_ms is half an election timeout before the grants expire. This function
- * adds that margin back (`spare_ms`), so that a leader on a busy machine does not deny that it leads. */
-static bool is_only_leader(const struct page_consensus *p)
-{
-    const uint64_t now_ms = clock_mono_ms();
-    const uint64_t spare_ms = limit_leader_silence_ms(p->election_timeout_ms) - p->election_timeout_ms;
-    return p->leader_ready != 0 && now_ms - min_u64(now_ms, spare_ms) < p->lease_end_ms;
-}
-
 /* Copies the whole consensus page, and clears `leader_ready` in the copy if the leader lease has ended. A faulty
  * consensus process could write garbage to the page, so the strings are terminated and the member count is capped. */
 static bool read_consensus(const struct page_reader *page, struct page_consensus *ret)
@@ -104,7 +91,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     END(ret->halt.by);
     END(ret->halt.reason);
     END(ret->cancelled_switch);
-    ret->leader_ready = is_only_leader(ret);
+    ret->leader_ready = leader_answer_has_lease(ret, clock_mono_ms());
     if (ret->server_count > CLUSTER_SERVERS_MAX)
         ret->server_count = CLUSTER_SERVERS_MAX;
     for (uint64_t i = 0; i < ret->server_count; i++) {
@@ -235,11 +222,12 @@ bool status_answers_leader(const struct status *s)
     struct page_consensus consensus;
     struct page_supervisor supervisor;
     bool is_known = read_page(s->pages[ROLE_SUPERVISOR], &supervisor, offsetof(struct page_supervisor, leader));
-    if (is_known && (supervisor.shutting_down != 0 || supervisor.denies_leadership != 0))
-        return false;
-    if (is_known && supervisor.overridden != 0)
-        return status_read_shadow(s).mode == SHADOW_OFF;
-    return status_read_leadership(s, &consensus) && consensus.shadow.mode == SHADOW_OFF && is_only_leader(&consensus);
+    bool is_current = status_read_leadership(s, &consensus);
+    const struct shadow_state shadow = is_current ? consensus.shadow : status_read_shadow(s);
+    const struct leader_facts facts = {.supervisor = is_known ? &supervisor : NULL,
+                                       .consensus = is_current ? &consensus : NULL,
+                                       .shadow = (enum shadow_mode)shadow.mode};
+    return leader_answer_decide(&facts, clock_mono_ms());
 }
 
 bool status_is_active(const struct page_supervisor *supervisor, const struct halt *halt)

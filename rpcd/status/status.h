@@ -78,16 +78,7 @@ bool status_read_usage(const struct status *s, enum proc_role owner, uint32_t in
  * of a write. The function then returns `previous`, the caller's last result, until the page becomes stale. */
 #define STATUS_OVERRIDDEN UINT64_MAX
 uint64_t status_leading_term(const struct status *s, uint64_t previous);
-/* Returns the result of conductor_leader, which is true for a leader with a lease and during a leader override.
- *
- * An op-node that is stopped before it has built its first block calls conductor_leader once. If the result is true, it
- * waits for that block without a deadline, even after SIGTERM. The result is therefore false in two cases:
- *
- * - op-conductor has begun to shut down. The processes that would commit the block may soon be gone.
- * - This node leads and is stopping its sequencer. The stop would wait for a block whose commit may be rejected.
- *
- * Without an override, the result is also false whenever another node may already lead: after this node was suspended,
- * and once a transfer target has been told to campaign. It is always false while the Go op-conductor is in charge. */
+/* Returns the result of conductor_leader, which rpcd/commit/leader_answer.h defines. */
 bool status_answers_leader(const struct status *s);
 /* Returns the result of conductor_active, which is true unless this conductor is paused or stopped, or the chain is
  * halted. Tools written for the Go op-conductor can see a halt only through this method. The result is therefore also

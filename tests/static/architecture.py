@@ -102,7 +102,8 @@ MAY_INCLUDE = {
         "access": "fields",
         "report": "fields",
         "findings": "report",
-        "status": "report",
+        "commit": "",
+        "status": "commit report",
         "relay": "status",
         "rpc": "access status",
         "status_page": "findings report status",
@@ -116,11 +117,11 @@ MAY_INCLUDE = {
         "ctl/rollout": "ctl fields",
         "ctl/show": "ctl fields findings report",
         "shadow": "core fields rpc",
-        "methods": "core fields metrics rpc status",
+        "methods": "commit core fields metrics rpc status",
     },
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
-PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident)/|consensus/rules/")
+PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident)/|consensus/rules/|rpcd/commit/")
 EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
 # Their time limits stand in shared/base/time_limits.h.
 DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|silent_supervisor|core/leader_view|"

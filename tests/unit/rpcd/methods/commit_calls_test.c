@@ -1,9 +1,7 @@
-/* Commits: what is done with one now, and where its payload record is put: in the ring, or in a memfd of its own. */
-#include "rpcd/methods/commit_calls.h"
+/* Tests where a commit's payload record is put: in the ring, or in a memfd of its own. */
 #include "rpcd/methods/decode_payload.h"
 #include "shared/base/fd.h"
 #include "shared/payload/record.h"
-#include "shared/proto/messages_supervisor_consensus.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -111,41 +109,9 @@ static void dense_json_is_read_anew(void **state)
     ring_free(ring);
 }
 
-static void test_commit_action(void **state)
-{
-    static const struct {
-        bool is_fresh, ready, transferring, has_channel;
-        uint32_t role;
-        const char *leader;
-        enum commit_action verdict;
-    } cases[] = {
-        {true, true, false, true, RAFT_ROLE_LEADER, "me", COMMIT_SEND},
-        {true, true, false, false, RAFT_ROLE_LEADER, "me", COMMIT_HOLD},
-        {true, false, false, true, RAFT_ROLE_LEADER, "me", COMMIT_HOLD},
-        {true, true, true, true, RAFT_ROLE_LEADER, "me", COMMIT_HOLD},
-        {false, true, false, true, RAFT_ROLE_LEADER, "me", COMMIT_HOLD},
-        {true, false, false, true, RAFT_ROLE_FOLLOWER, "", COMMIT_HOLD},
-        {true, false, false, true, RAFT_ROLE_CANDIDATE, "", COMMIT_HOLD},
-        {true, false, false, true, RAFT_ROLE_FOLLOWER, "me", COMMIT_HOLD},
-        {true, false, false, true, RAFT_ROLE_FOLLOWER, "other", COMMIT_REFUSE_OTHER},
-        {false, false, false, true, RAFT_ROLE_FOLLOWER, "other", COMMIT_HOLD},
-        {true, false, false, false, RAFT_ROLE_FOLLOWER, "other", COMMIT_REFUSE_OTHER},
-        {true, false, false, true, RAFT_ROLE_STOPPED, "", COMMIT_REFUSE_STOPPED},
-    };
-    (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct page_consensus page = {
-            .state = cases[i].role, .leader_ready = cases[i].ready, .transferring = cases[i].transferring};
-        snprintf(page.leader_id, sizeof page.leader_id, "%s", cases[i].leader);
-        if (commit_choose_action(cases[i].is_fresh ? &page : NULL, cases[i].has_channel, "me") != cases[i].verdict)
-            fail_msg("row %zu", i);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commit_action),
         cmocka_unit_test(a_large_payload_uses_the_ring),
         cmocka_unit_test(dense_json_is_read_anew),
     };
