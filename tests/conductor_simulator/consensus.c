@@ -39,7 +39,7 @@ void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request
     const struct msg_commit_result *result = body;
     if (type == MSG_COMMIT_RESULT && result->rc == 0)
         for (unsigned i = 0; i < COMMITS_MAX; i++)
-            if (h->commits[i].in_use && h->commits[i].is_sent && h->commits[i].request_id == request_id)
+            if (h->commits[i].in_use && h->commits[i].state.is_sent && h->commits[i].request_id == request_id)
                 check_acknowledged(h, h->commits[i].block, result->index);
     if (h->rpc.up)
         channels_send(h, CONS_TO_RPC, type, request_id, body, fd);

@@ -9,9 +9,6 @@
 #define COMMIT_TRIES 2
 #define TRY_GAP_MS 50
 #define BACKOFF_MS 1000
-/* A client that repeats a commit makes no pause. After some tries, rpcd holds each one back. */
-#define REPEATS_FREE 8
-#define REPEAT_PAUSE_MS 250
 #define BUILD_MS 5
 #define LOOK_AGAIN_MS 100
 #define GOSSIP_AGE_MAX_MS 60000
@@ -251,7 +248,7 @@ void opnode_repeat_commit(struct opnode *o)
 {
     rpc_forget_caller(o->host, o->caller);
     o->state = OPNODE_RETRY;
-    o->wake_ms = now_ms(o) + (o->is_refused && o->tries > REPEATS_FREE ? REPEAT_PAUSE_MS : 1);
+    o->wake_ms = now_ms(o) + 1;
 }
 
 static void commit_failed(struct opnode *o)

@@ -1,6 +1,7 @@
-/* A model of rpcd: it holds a commit while no leader is known, sends it to consensus and answers it, by the rules of
- * rpcd/methods/commit_calls.c and refuse_commit.c. */
+/* Stands in for rpcd's transport. The product's rpcd/commit/ makes every decision, and this file carries requests and
+ * answers between op-node, consensus and the supervisor. */
 #include "consensus/state/proposal.h"
+#include "rpcd/commit/leader_answer.h"
 #include "shared/base/err.h"
 #include "shared/base/time_limits.h"
 #include "tests/conductor_simulator/world.h"
@@ -10,16 +11,14 @@
 #include <endian.h>
 #include <string.h>
 
-#define NOTIFY_AGAIN_MS 250
-#define MS UINT64_C(1000000)
-#define COMMIT_TIMEOUT_NS (1000 * MS)
-#define COMMIT_HOLD_NS (800 * MS)
-#define RETRY_NS (5 * MS)
+/* These are the limits that the default --rpc.commit-timeout gives. */
+#define COMMIT_TIMEOUT_MS 1000
+#define COMMIT_HOLD_MS 800
 #define SSZ_TIMESTAMP_OFFSET 428
 
 static uint64_t now_ns(const struct host *h)
 {
-    return h->world->now_ms * MS;
+    return h->world->now_ms * MS_NS;
 }
 
 static void release(struct host *h, struct rpc_commit *c)
@@ -53,14 +52,27 @@ static void end_refusal(struct host *h, int rc)
         tell(h, caller, rc);
 }
 
-static void answer(struct rpc_commit *c, struct host *h, int rc)
+static bool is_awaited(const struct rpc_commit *c)
 {
-    bool is_awaited = !c->caller_gone && c->caller != 0;
-    c->caller_gone = true;
-    if (is_awaited && rc != 0 && rc != OC_EGAP && h->rpc.up && h->sup_page.kills_node_on_refusal != 0)
+    return !c->is_caller_gone && c->caller != 0;
+}
+
+/* A managed client always has its token here, so rpcd never needs to probe it. */
+static void answer(struct host *h, struct rpc_commit *c, int rc)
+{
+    if (!commit_note_answer(&c->state, &h->recent_commits, rc, now_ns(h)) || !is_awaited(c))
+        return;
+    const struct refusal_facts facts = {.rc = rc, .supervisor = &h->sup_page, .has_managed_token = h->managed};
+    if (rc != 0 && commit_decide_refusal(&facts) == REFUSAL_KILL)
         end_node_first(h, c->caller, rc);
-    else if (is_awaited)
+    else
         tell(h, c->caller, rc);
+}
+
+static void finish(struct host *h, struct rpc_commit *c, int rc)
+{
+    answer(h, c, rc);
+    release(h, c);
 }
 
 void rpc_commit(struct host *h, uint64_t caller, uint32_t block, uint64_t delay_ms)
@@ -70,7 +82,7 @@ void rpc_commit(struct host *h, uint64_t caller, uint32_t block, uint64_t delay_
         if (c->in_use)
             continue;
         *c = (struct rpc_commit){
-            .in_use = true, .caller = caller, .block = block, .arrive_ms = h->world->now_ms + delay_ms};
+            .in_use = true, .caller = caller, .block = block, .due_ms = h->world->now_ms + delay_ms};
         h->commit_count++;
         return;
     }
@@ -82,13 +94,13 @@ void rpc_forget_caller(struct host *h, uint64_t caller)
 {
     for (unsigned i = 0; i < COMMITS_MAX; i++)
         if (h->commits[i].in_use && h->commits[i].caller == caller)
-            h->commits[i].caller_gone = true;
+            h->commits[i].is_caller_gone = true;
 }
 
 void rpc_drop_callers(struct host *h)
 {
     for (unsigned i = 0; i < COMMITS_MAX; i++)
-        h->commits[i].caller_gone |= h->commits[i].caller != 0;
+        h->commits[i].is_caller_gone |= h->commits[i].caller != 0;
     h->refusal.caller = 0;
 }
 
@@ -96,10 +108,9 @@ void rpc_consensus_down(struct host *h)
 {
     for (unsigned i = 0; i < COMMITS_MAX; i++) {
         struct rpc_commit *c = &h->commits[i];
-        if (c->in_use && c->is_sent) {
-            c->is_sent = false;
-            c->last_rc = 0;
-            c->retry_ns = now_ns(h) + RETRY_NS;
+        if (c->in_use && c->state.is_sent) {
+            c->has_lost_channel = true;
+            c->due_ms = h->world->now_ms;
         }
     }
 }
@@ -114,11 +125,13 @@ void rpc_kill(struct host *h)
     h->rpc = (struct process){.up_at_ms = h->world->now_ms + 5 + dice_below(&h->world->dice, 50)};
     for (unsigned i = 0; i < COMMITS_MAX; i++) {
         struct rpc_commit *c = &h->commits[i];
-        if (!c->in_use || c->first_ns == 0)
+        if (!c->in_use || c->first_byte_ns == 0)
             continue; /* it waits in the queue of the socket, which the supervisor holds */
+        if (is_awaited(c) && !c->state.is_answered)
+            tell(h, c->caller, OC_ECLOSED);
         release(h, c);
-        answer(c, h, OC_ECLOSED);
     }
+    h->recent_commits = (struct recent_commits){0};
     end_refusal(h, OC_ECLOSED);
     channel_clear(&h->channels[SUP_TO_RPC]);
     channel_clear(&h->channels[RPC_TO_CONS]);
@@ -128,19 +141,22 @@ void rpc_kill(struct host *h)
     supervisor_tell_worker(h, ROLE_RPCD, false);
 }
 
-static bool page_is_fresh(const struct host *h)
+/* Returns the shared page of consensus, or NULL if it is stale. */
+static const struct page_consensus *read_leadership(const struct host *h)
 {
-    return h->cons.up && h->cons_page.published && now_ns(h) < h->cons_page.beat_ns + PAGE_STALE_MS * MS;
+    const struct page_writer *page = &h->cons_page;
+    const bool is_fresh = h->cons.up && page->published && now_ns(h) < page->beat_ns + PAGE_STALE_MS * MS_NS;
+    return is_fresh ? &page->body : NULL;
 }
 
 int rpc_leader(const struct host *h)
 {
+    const struct leader_facts facts = {.supervisor = &h->sup_page,
+                                       .consensus = read_leadership(h),
+                                       .shadow = (enum shadow_mode)h->cons_page.body.shadow.mode};
     if (!h->rpc.up)
         return -1;
-    if (h->sup_page.shutting_down != 0 || h->sup_page.denies_leadership != 0) /* as status_answers_leader does */
-        return 0;
-    bool is_only = h->world->now_ms + NODE_ET_MS < h->cons_page.body.lease_end_ms + limit_leader_silence_ms(NODE_ET_MS);
-    return h->sup_page.overridden != 0 || (page_is_fresh(h) && h->cons_page.body.leader_ready != 0 && is_only);
+    return leader_answer_decide(&facts, h->world->now_ms) ? 1 : 0;
 }
 
 /* make_record_with() derives the timestamp from the block number, but consensus compares it with the voters' clocks. */
@@ -175,87 +191,73 @@ static void send_commit(struct host *h, struct rpc_commit *c)
     uint64_t offset = (uint64_t)slot * 4096;
     struct msg_commit msg = {.offset = offset,
                              .len = make_record_len(L1_ATTRIBUTES_BYTES),
-                             .deadline_mono_ns = c->deadline_ns,
+                             .deadline_mono_ns = c->state.deadline_ns,
                              .block = b->id,
-                             .stamps = {.first_byte = c->first_ns}};
+                             .stamps = {.first_byte = c->first_byte_ns}};
     put_record(h, b, h->ring + offset);
     c->request_id = ++h->next_request_id;
-    c->is_sent = true;
+    c->due_ms = ms_from_ns(c->state.deadline_ns);
+    commit_note_sent(&c->state);
     channel_send(h, RPC_TO_CONS, MSG_COMMIT, c->request_id, &msg, sizeof msg, -1);
 }
 
-static void step(struct host *h, struct rpc_commit *c)
+static void begin_commit(struct host *h, struct rpc_commit *c)
 {
-    const struct page_consensus *page = &h->cons_page.body;
-    uint64_t now = now_ns(h);
-    bool fresh = page_is_fresh(h);
-    if (c->caller != 0 && c->caller_gone) {
-        release(h, c);
-        return;
-    }
-    if (now < c->retry_ns)
-        return;
-    if (fresh && page->state != RAFT_ROLE_LEADER && page->leader_id[0] != '\0' &&
-        strcmp(page->leader_id, h->options.server_id) != 0) {
-        release(h, c);
-        answer(c, h, OC_ENOTLEADER);
-        return;
-    }
-    if (fresh && page->state == RAFT_ROLE_LEADER && page->leader_ready && !page->transferring) {
+    c->first_byte_ns = now_ns(h);
+    const struct commit_arrival arrival = {.block = h->world->blocks[c->block].id,
+                                           .first_byte_ns = c->first_byte_ns,
+                                           .timeout_ms = COMMIT_TIMEOUT_MS,
+                                           .hold_ms = COMMIT_HOLD_MS};
+    commit_begin(&c->state, &h->recent_commits, &arrival, now_ns(h));
+    if (commit_decide_notice(&h->recent_commits, read_leadership(h), now_ns(h)))
+        channel_send(h, RPC_TO_SUP, MSG_FOLLOWER_COMMIT, 0, &(struct msg_empty){0}, sizeof(struct msg_empty), -1);
+}
+
+static void step_held(struct host *h, struct rpc_commit *c)
+{
+    const struct commit_facts facts = {.consensus = read_leadership(h),
+                                       .self_id = h->options.server_id,
+                                       .can_send = h->cons.up,
+                                       .is_caller_gone = c->is_caller_gone};
+    const struct commit_decision decision = commit_decide_held(&c->state, &facts, now_ns(h));
+    c->due_ms = h->world->now_ms + COMMIT_HOLD_PERIOD_MS;
+    if (decision.action == COMMIT_SEND)
         send_commit(h, c);
-        return;
-    }
-    c->retry_ns = now + RETRY_NS;
-    if (now < c->hold_until_ns && now < c->deadline_ns)
-        return;
-    release(h, c);
-    answer(c, h, c->last_rc != 0 ? c->last_rc : OC_ENOTLEADER);
+    else if (decision.action == COMMIT_ANSWER)
+        finish(h, c, decision.rc);
 }
 
-static bool is_worth_holding(int rc)
+static void step_sent(struct host *h, struct rpc_commit *c)
 {
-    return rc == OC_ECLOSED || rc == OC_ETRANSFER || rc == OC_ENOTLEADER || rc == OC_ELOST || rc == OC_EFULL ||
-           rc == OC_ENOTYET;
+    const struct commit_decision decision = commit_decide_sent(&c->state, now_ns(h));
+    c->due_ms = NEVER;
+    if (decision.action == COMMIT_ANSWER)
+        answer(h, c, decision.rc);
 }
 
-static void take_result(struct host *h, uint64_t request_id, const struct msg_commit_result *result)
+static void take_result(struct host *h, struct rpc_commit *c, int rc, const char *text)
 {
-    for (unsigned i = 0; i < COMMITS_MAX; i++) {
-        struct rpc_commit *c = &h->commits[i];
-        if (!c->in_use || !c->is_sent || c->request_id != request_id)
-            continue;
-        if (!c->caller_gone && is_worth_holding(result->rc) && now_ns(h) < c->deadline_ns) {
-            c->is_sent = false;
-            c->last_rc = result->rc;
-            c->retry_ns = now_ns(h) + RETRY_NS;
-            return;
-        }
-        release(h, c);
-        answer(c, h, result->rc);
-        return;
-    }
+    const struct commit_decision decision = commit_decide_result(&c->state, rc, text, now_ns(h));
+    c->has_lost_channel = false;
+    c->due_ms = h->world->now_ms + COMMIT_HOLD_PERIOD_MS;
+    if (decision.action == COMMIT_ANSWER)
+        finish(h, c, decision.rc);
+}
+
+static void take_reply(struct host *h, uint64_t request_id, const struct msg_commit_result *result)
+{
+    for (struct rpc_commit *c = h->commits; c < h->commits + COMMITS_MAX; c++)
+        if (c->in_use && c->state.is_sent && c->request_id == request_id)
+            take_result(h, c, result->rc, result->text);
 }
 
 uint64_t rpc_due_ms(const struct host *h)
 {
     uint64_t due_ms = earlier(channel_due_ms(&h->channels[CONS_TO_RPC]), channel_due_ms(&h->channels[SUP_TO_RPC]));
-    for (unsigned i = 0; h->commit_count > 0 && i < COMMITS_MAX; i++) {
-        const struct rpc_commit *c = &h->commits[i];
-        if (c->in_use && !c->is_sent)
-            due_ms = earlier(due_ms, later(c->arrive_ms, c->retry_ns / MS));
-        else if (c->in_use && !c->caller_gone)
-            due_ms = earlier(due_ms, c->deadline_ns / MS);
-    }
+    for (unsigned i = 0; h->commit_count > 0 && i < COMMITS_MAX; i++)
+        if (h->commits[i].in_use)
+            due_ms = earlier(due_ms, h->commits[i].due_ms);
     return due_ms;
-}
-
-static void note_follower_commit(struct host *h)
-{
-    const bool leads = page_is_fresh(h) && h->cons_page.body.state == RAFT_ROLE_LEADER;
-    if (leads || h->world->now_ms < h->follower_commit_ms + NOTIFY_AGAIN_MS)
-        return;
-    channel_send(h, RPC_TO_SUP, MSG_FOLLOWER_COMMIT, 0, &(struct msg_empty){0}, sizeof(struct msg_empty), -1);
-    h->follower_commit_ms = h->world->now_ms;
 }
 
 void rpc_step(struct host *h)
@@ -266,24 +268,21 @@ void rpc_step(struct host *h)
             end_refusal(h, h->refusal.rc);
     while ((l = channel_take(h->world, &h->channels[CONS_TO_RPC])) != NULL) {
         if (l->type == MSG_COMMIT_RESULT)
-            take_result(h, l->request_id, (const struct msg_commit_result *)(const void *)l->body);
+            take_reply(h, l->request_id, (const struct msg_commit_result *)(const void *)l->body);
         else if (l->type == MSG_MEMBER_RESULT)
             operator_answer(h, l->request_id, (const struct msg_member_result *)(const void *)l->body);
         letter_free(l);
     }
-    for (unsigned i = 0; i < COMMITS_MAX; i++) {
-        struct rpc_commit *c = &h->commits[i];
-        if (!c->in_use || c->arrive_ms > h->world->now_ms)
+    for (struct rpc_commit *c = h->commits; c < h->commits + COMMITS_MAX; c++) {
+        if (!c->in_use || c->due_ms > h->world->now_ms)
             continue;
-        if (c->first_ns == 0) {
-            c->first_ns = now_ns(h);
-            c->deadline_ns = c->first_ns + COMMIT_TIMEOUT_NS;
-            c->hold_until_ns = c->first_ns + COMMIT_HOLD_NS;
-            note_follower_commit(h);
-        }
-        if (!c->is_sent)
-            step(h, c);
-        else if (now_ns(h) >= c->deadline_ns)
-            answer(c, h, OC_EDEADLINE);
+        if (c->first_byte_ns == 0)
+            begin_commit(h, c);
+        if (c->has_lost_channel)
+            take_result(h, c, OC_ECLOSED, "");
+        else if (c->state.is_sent)
+            step_sent(h, c);
+        else
+            step_held(h, c);
     }
 }

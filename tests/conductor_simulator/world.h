@@ -1,7 +1,7 @@
 /* A cluster of whole conductors in one process, on a simulated clock.
  * Real: the consensus worker with its formation, but without its loop, channels, storage and peers; the supervisor's
- * conductor; healthd's monitor and commands. Simulated: time, disks, network, channels, rpcd, L1, op-node with its
- * execution client, and all faults.
+ * conductor; healthd's monitor and commands; rpcd's decisions about commits and conductor_leader. Simulated: time,
+ * disks, network, channels, the rest of rpcd, L1, op-node with its execution client, and all faults.
  *
  * Time jumps from one event to the next. So each part has a function that says when it is due, and one that does what
  * is due.
@@ -18,6 +18,7 @@
 #define OC_TESTS_SIMULATION_WORLD_H
 
 #include "consensus/node.h"
+#include "rpcd/commit/commit_decisions.h"
 #include "shared/shm/page_contents.h"
 #include "supervisor/conductor/conductor.h"
 #include "tests/conductor_simulator/check_orders.h"
@@ -148,14 +149,16 @@ struct peers {
     bool is_other_cluster_newer;
 };
 
-/* A commit in rpcd. */
+/* A commit that is on its way to rpcd, or in it. */
 struct rpc_commit {
-    bool in_use, is_sent, caller_gone;
-    uint64_t caller; /* op-node's number of this try; 0: a late duplicate */
+    bool in_use, is_caller_gone;
+    bool has_lost_channel; /* Consensus ended after it was sent, and rpcd has yet to notice. */
+    uint64_t caller;       /* op-node's number for this call, or 0 for a late duplicate, whose answer nobody reads. */
     uint64_t request_id;
     uint32_t block;
-    uint64_t arrive_ms, first_ns, deadline_ns, hold_until_ns, retry_ns;
-    int last_rc;
+    uint64_t due_ms;             /* When it arrives, and then when rpcd next looks at it. */
+    uint64_t first_byte_ns;      /* 0 until rpcd has read the request. */
+    struct pending_commit state; /* All zeros until then. */
 };
 
 struct process {
@@ -257,8 +260,8 @@ struct host {
     struct {
         uint64_t caller, request_id; /* caller 0: there is none */
         int rc;
-    } refusal;                   /* waits until the supervisor has ended op-node */
-    uint64_t follower_commit_ms; /* when rpcd last sent MSG_FOLLOWER_COMMIT */
+    } refusal; /* waits until the supervisor has ended op-node */
+    struct recent_commits recent_commits;
     uint8_t *ring;
     uint64_t next_request_id;
     struct channel channels[EDGE_COUNT];
