@@ -18,6 +18,7 @@ from deploying.syntax import Failure
 
 HERE = pathlib.Path(__file__).resolve().parents[1]
 MACHINE_FILE = "files/usr/share/op-conductor/installer/machine"
+VERSION_FILE = "files/usr/share/op-conductor/installer/version"
 READER_FILE = "files/usr/share/op-conductor/installer/env_file.sh"
 DEBIAN_ARCH = {"x86_64": "amd64", "aarch64": "arm64"}
 
@@ -52,6 +53,11 @@ class Release:
     def has_old_installer(self, host: Host) -> bool:
         """A rollback may use the installer of 0.2.0, which knows neither --no-restart nor op-node's variables."""
         return b"--no-restart" not in (self.archive_for(host) / "install").read_bytes()
+
+    def version_for(self, host: Host) -> str:
+        """Returns a text that contains the version which the host would get."""
+        package = self.package_for(host)
+        return package.name if package else (self.archive_for(host) / VERSION_FILE).read_text(encoding="ascii")
 
     def package_for(self, host: Host) -> pathlib.Path | None:
         """Only for a host that has a package of this kind. The archive can replace a .deb, but no .rpm."""

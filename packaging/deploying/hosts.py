@@ -15,9 +15,20 @@ from deploying.syntax import Failure, find_mistake, read_lines, split_entry
 ANSWERS = {"NODE_COMMAND": "node.command", "NODE_RPC": "node.rpc", "EXECUTION_RPC": "execution.rpc", "L1_RPC": "l1.rpc",
            "RPC_PORT": "rpc.port", "CONSENSUS_ADDR": "consensus.addr", "MIN_PEER_COUNT": "healthcheck.min-peer-count"}
 NODE_PREFIXES = ("OP_NODE_", "KONA_NODE_", "BASE_NODE_")
-ROLES = ("sequencer", "witness", "standby")
+ROLES = ("sequencer", "witness", "standby", "replica")
+ROLE_FLAGS = {"witness": "raft.witness", "replica": "raft.replica"}
+VOTER_FLAGS = ("raft.bootstrap", "raft.initial-members", "raft.optional-members")
+NOT_FOR_REPLICAS = (*VOTER_FLAGS, "node.command", "shadow.go-rpc")  # if they are set for all hosts
+# The flags and variables with which a consensus client sequences, or gets blocks signed.
+SEQUENCER_SETTING = re.compile(
+    r"""(?:(?<![^\s"'])--?|_NODE_)(?:p2p[._])?(sequencer[._]key|signer[._](?:endpoint|header)|"""
+    r"""(?:sequencer|conductor)[._]enabled(?!=["']?(?:0|f|false)\b)|mode[=\s]+["']?sequencer)""", re.I)
 TRUE = ("1", "t", "true")
 DEFAULT_PORT = 50050
+
+
+def is_true(value: str | None) -> bool:
+    return (value or "").lower() in TRUE
 
 
 @dataclasses.dataclass(eq=False)
@@ -33,14 +44,20 @@ class Host:
     needs_restart: bool = True
     was_stopped: bool = False  # is_stopped before this run, whose restart ends that
     warnings: set[str] = dataclasses.field(default_factory=set)
+    listed_replicas: set[str] = dataclasses.field(default_factory=set)  # the names of all replicas in its list
 
     def setting(self, flag: str) -> str | None:
         return next((text[len(flag) + 1:] for text in reversed(self.settings) if text.startswith(f"{flag}=")), None)
 
     @property
     def role(self) -> str:
-        is_witness = (self.setting("raft.witness") or "").lower() in TRUE
-        return self.values.get("ROLE", "witness" if is_witness else "sequencer")
+        by_flag = (role for role, flag in ROLE_FLAGS.items() if is_true(self.setting(flag)))
+        return self.values.get("ROLE", next(by_flag, "sequencer"))
+
+    @property
+    def runs_as_replica(self) -> bool:
+        """Whether it is one now, whatever the list says."""
+        return is_true(self.facts.get("replica")) or bool(self.status.get("replica"))
 
     @property
     def address(self) -> str:
@@ -109,7 +126,7 @@ class Host:
 
     @property
     def is_well(self) -> bool:
-        return self.reason in ("ready", "witness", "paused", "drained", "held_down")
+        return self.reason in ("ready", "witness", "replica", "paused", "drained", "held_down")
 
     @property
     def has_keys(self) -> bool:
@@ -152,9 +169,9 @@ def read_sections(path: pathlib.Path) -> list[Host]:
 def check_contradictions(host: Host, common: Host, own: Host) -> None:
     if host.role not in ROLES:
         raise Failure(f"the ROLE of {host.name} must be one of: {', '.join(ROLES)}")
-    witness = host.setting("raft.witness")
-    if witness is not None and (witness.lower() in TRUE) != (host.role == "witness"):
-        raise Failure(f"{host.name}: ROLE={host.role} contradicts SET=raft.witness: remove one of them")
+    for role, flag in ROLE_FLAGS.items():
+        if host.setting(flag) is not None and is_true(host.setting(flag)) != (host.role == role):
+            raise Failure(f"{host.name}: ROLE={host.role} contradicts SET={flag}: remove one of them")
     has_command = own.values.get("NODE_COMMAND") and host.setting("node.command") != ""
     if host.role == "witness" and (has_command or own.env_files or any(own.variables.values())):
         raise Failure(f"{host.name} is a witness, which runs no op-node: remove NODE_COMMAND, NODE_ENV_FILE and "
@@ -166,6 +183,49 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
                                (own.values.get(name), host.setting(flag))):
             if value and setting not in (None, value):  # Not an error, because 0.2.0 accepts such a file.
                 host.warnings.add(f"{name} contradicts SET={flag}, which takes precedence: remove one of them")
+
+
+def make_replica(host: Host, common: Host, own: Host) -> None:
+    """What the section for all hosts says about op-node is meant for sequencers, and may hold their key."""
+    if common.setting("node.command") or common.values.get("NODE_COMMAND"):
+        if "NODE_COMMAND" not in own.values and own.setting("node.command") is None:
+            raise Failure(f"{host.name} is a replica, which does not get the sequencers' NODE_COMMAND: give its "
+                          "section one without sequencer flags, or the line NODE_COMMAND= if you run op-node yourself")
+    for flag in VOTER_FLAGS:
+        if own.setting(flag) not in (None, "", "false"):
+            raise Failure(f"{host.name} is a replica, which never votes: remove SET={flag} from its section")
+    inherited = [text for text in common.settings if text.partition("=")[0] not in NOT_FOR_REPLICAS]
+    unmanaged = ["node.command="] if own.values.get("NODE_COMMAND") == "" else []
+    host.settings = [*inherited, *unmanaged, *own.settings, "raft.replica=true"]
+    host.values["NODE_COMMAND"] = own.values.get("NODE_COMMAND", "")
+    host.variables, host.env_files = dict(own.variables), own.env_files
+
+
+def check_replica_secrets(host: Host) -> None:
+    """The installer's check would come too late, because even a dry run sends the settings to the host."""
+    texts = [host.values["NODE_COMMAND"], *(text for text in host.settings if text.startswith("node.command=")),
+             *(f"{name}={value}" for name, value in host.variables.items() if value)]
+    if found := SEQUENCER_SETTING.search("\n".join(texts)):
+        raise Failure(f"{host.name} is a replica, which neither sequences nor signs: remove {found[1]} from its "
+                      "NODE_COMMAND, its variables and its NODE_ENV_FILE")
+
+
+def check_list_fits_replicas(hosts: list[Host], path: pathlib.Path) -> None:
+    replicas = {host.name for host in hosts if host.role == "replica"}
+    if len(replicas) == len(hosts):
+        raise Failure(f"{path} lists only replicas: list the cluster's other members too")
+    for host in hosts if replicas else []:
+        if re.fullmatch("[1-6]", host.setting("raft.max-level") or ""):
+            raise Failure(f"a replica needs feature level 7, but {host.name} is pinned below it: write "
+                          "SET=raft.max-level= without a value, which rules out a rollback")
+        for flag in VOTER_FLAGS:
+            if names := replicas.intersection(parse_members(host.setting(flag) or "")):
+                raise Failure(f"{min(names)} is a replica, which never votes: remove it from SET={flag}")
+
+
+def parse_members(text: str) -> dict[str, str]:
+    """Returns the addresses by name, from a list like that of --raft.initial-members."""
+    return dict(entry.partition("=")[::2] for entry in text.replace(",", " ").split())
 
 
 def find_mistake_in_address(address: str) -> str:
@@ -212,7 +272,10 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
             host.values.pop("NODE_COMMAND", None)
         if host.values.get("ROLE") == "witness":
             host.settings += ["raft.witness=true", "node.command="]
+        if host.role == "replica":
+            make_replica(host, common, own)
         hosts.append(host)
+    check_list_fits_replicas(hosts, path)
     return hosts
 
 
@@ -228,6 +291,8 @@ def read_env_files(host: Host) -> None:
             host.variables[name] = value
     if host.role == "witness":  # An empty value deletes the variable, which a former sequencer still has.
         host.variables = dict.fromkeys(host.variables, "")
+    elif host.role == "replica":
+        check_replica_secrets(host)
     elif host.env_files and set(host.variables) == listed:
         host.warnings.add("NODE_ENV_FILE sets no variable. Is the sequencer key missing?")
     elif any(name.endswith("_SEQUENCER_KEY") and not value for name, value in host.variables.items()):

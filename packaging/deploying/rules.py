@@ -1,16 +1,19 @@
 """Decides which host to change next, and what forbids a change. These functions do no I/O.
 
 Voters are counted in the live membership, never in cluster.ini: the leader may have swapped a voter and a standby.
+No sequencer depends on a replica, so `hosts` never contains one, and find_members leaves them out unless it is asked.
 """
 from __future__ import annotations
 
 import dataclasses
+import re
 
-from deploying.hosts import Host
+from deploying.hosts import Host, parse_members
 
 VOTER = 0
 CONTACT_MS = 2000  # Defines "reachable" for releases whose status lacks that field.
 DISK_HANG_MS = 10_000  # Releases before 0.5.0 call a member with such a write "ready".
+OLDER_THAN_REPLICAS = re.compile(r"(?<![\d.])0\.[1-4]\.\d")  # in a version, or in the name of a package
 
 
 @dataclasses.dataclass
@@ -22,6 +25,7 @@ class Member:
     disk_hangs: bool
     gossip: str  # Empty if its release does not report that.
     published_nothing: bool
+    version: str  # Empty if it has not connected, or if its release does not report that.
 
 
 def find_observer(hosts: list[Host]) -> Host | None:
@@ -33,13 +37,17 @@ def find_observer(hosts: list[Host]) -> Host | None:
     return informed[-1] if informed else None
 
 
-def find_members(hosts: list[Host]) -> dict[str, Member]:
-    """Empty if there is no leader."""
+def find_members(hosts: list[Host], replicas: bool = False) -> dict[str, Member]:
+    """Returns either the replicas or all other members. Empty if there is no leader."""
     observer = find_observer(hosts)
     if observer is None:
         return {}
     members = {}
     for server in observer.status["servers"]:
+        # The list counts too, because below feature level 7 a new leader does not know the role of a dead member.
+        has_role = server.get("replica", False) or server["id"] in observer.listed_replicas
+        if (has_role and server["suffrage"] != VOTER) != replicas:
+            continue
         age_ms = server.get("contact_age_ms")
         is_heard = server.get("connected", True) and age_ms is not None and age_ms < CONTACT_MS
         is_alive = server["id"] == observer.name or server.get("reachable", is_heard)
@@ -49,7 +57,8 @@ def find_members(hosts: list[Host]) -> dict[str, Member]:
                                        sequences=is_alive and bool(report.get("sequencing")),
                                        disk_hangs=(report.get("disk_ms") or 0) >= DISK_HANG_MS,
                                        gossip=failover.get("gossip", ""),
-                                       published_nothing=bool(failover.get("unpublished")))
+                                       published_nothing=bool(failover.get("unpublished")),
+                                       version=server.get("version", ""))
     return members
 
 
@@ -57,9 +66,19 @@ def is_sequencing(hosts: list[Host]) -> bool:
     return any(host.sequences for host in hosts) or any(member.sequences for member in find_members(hosts).values())
 
 
-def find_unlisted(hosts: list[Host], is_alive: bool) -> list[str]:
-    return sorted(name for name, member in find_members(hosts).items()
-                  if member.is_alive == is_alive and all(host.name != name for host in hosts))
+def find_unlisted(hosts: list[Host], is_alive: bool, replicas: bool = False) -> list[str]:
+    listed = {name for host in hosts for name in (host.name, *host.listed_replicas)}
+    return sorted(name for name, member in find_members(hosts, replicas).items()
+                  if member.is_alive == is_alive and name not in listed)
+
+
+def obstacle_to_replace(host: Host, member: Member | None) -> str:
+    if not member or not member.is_alive or host.leader or host.ssh_error:
+        return ""
+    if member.address != host.address or (host.is_new and not host.status):
+        return (f"{host.name} is running at {member.address}, but the list names another machine: check its "
+                "ADDRESS and SSH. To replace a running member, stop its conductor first")
+    return ""
 
 
 def obstacle_to_start(hosts: list[Host]) -> str:
@@ -74,10 +93,8 @@ def obstacle_to_start(hosts: list[Host]) -> str:
         if host.ssh_error and members and not is_in_place:
             return (f"{host.name} is unreachable, and the cluster has no such member at {host.address}: "
                     f"check its ADDRESS and SSH. {host.ssh_error}")
-        is_other_machine = not host.leader and (not is_in_place or (host.is_new and not host.status))
-        if member and member.is_alive and is_other_machine and not host.ssh_error:
-            return (f"{host.name} is running at {member.address}, but the list names another machine: check its "
-                    "ADDRESS and SSH. To replace a running member, stop its conductor first")
+        if obstacle := obstacle_to_replace(host, member):
+            return obstacle
     if not has_cluster and all(host.is_new for host in hosts) and all(host.role != "sequencer" for host in hosts):
         return "every host is a witness or a standby: a new cluster needs a host with ROLE=sequencer"
     dead = find_unlisted(hosts, is_alive=False)
@@ -85,6 +102,33 @@ def obstacle_to_start(hosts: list[Host]) -> str:
         return (f"{' and '.join(dead)} are unreachable and not in the list, but there are fewer new hosts: "
                 "list the members that stay")
     return ""
+
+
+def obstacle_to_roles(hosts: list[Host], replicas: list[Host]) -> str:
+    """Keeps a mistake in the list from taking a vote away, or from giving the sequencer key to a replica."""
+    members, joined = find_members(hosts), find_members(hosts, replicas=True)
+    for host in hosts:
+        if host.name in joined or (host.runs_as_replica and host.setting("raft.replica") is None):
+            return (f"{host.name} is a replica: give it ROLE=replica. To make it a {host.role} instead, run "
+                    f"conductorctl remove {host.name}, and add SET=raft.replica=false to its section")
+    for host in replicas:
+        if host.name in members:
+            return f"{host.name} is a voter, which a replica must not be: first run conductorctl demote {host.name}"
+        if host.has_cluster and not any(other.has_cluster for other in hosts):
+            return f"{host.name} is in a cluster, but no other reachable host is: list that cluster's members"
+        if host.has_cluster and not members and not host.runs_as_replica:
+            return f"{host.name} cannot become a replica while there is no leader, because it may be a voter"
+        if obstacle := obstacle_to_replace(host, joined.get(host.name)):
+            return obstacle
+    return ""
+
+
+def find_old_voters(hosts: list[Host]) -> list[str]:
+    """Returns the voters whose release would take a replica for a standby, and might promote it."""
+    own = {host.name: host.status.get("version") for host in hosts}
+    versions = {name: own.get(name) or member.version for name, member in find_members(hosts).items()
+                if member.is_voter and (member.is_alive or member.version)}
+    return sorted(name for name, version in versions.items() if not version or OLDER_THAN_REPLICAS.search(version))
 
 
 # ---- membership ----
@@ -103,30 +147,37 @@ def first_list(host: Host, hosts: list[Host]) -> str:
 
 
 def has_stale_list(host: Host, hosts: list[Host]) -> bool:
-    """Whether its --raft.initial-members has the old address of a replaced member.
+    """Whether its --raft.initial-members has the old address of a replaced member, or a former voter that is a replica.
 
     If the old machine returned while the new one restarts, this host as the leader would give it the seat back.
     """
     if host.facts.get("optional") or host.setting("raft.initial-members") is not None:
         return False  # The operator maintains these lists.
     members = find_members(hosts)
-    entries = (entry.partition("=") for entry in host.facts.get("list", "").replace(",", " ").split())
-    return any(name in members and members[name].is_alive and members[name].address != address
-               for name, _, address in entries)
+    listed = parse_members(host.facts.get("list", ""))
+    return bool(host.listed_replicas.intersection(listed)) or any(
+        name in members and members[name].is_alive and members[name].address != address
+        for name, address in listed.items())
+
+
+def must_join(host: Host, members: dict[str, Member]) -> bool:
+    """A host that changes its role joins only after its restart, so that the leader learns the new one."""
+    has_role = bool(host.status) and bool(host.status.get("replica")) == (host.role == "replica")
+    return has_role and (host.name not in members or not (members[host.name].is_alive or host.cluster_id))
 
 
 def find_joiners(hosts: list[Host]) -> list[Host]:
     """Returns the running hosts that the leader has to add, standbys last."""
     members = find_members(hosts)
-    return sorted((host for host in hosts if members and host.status and
-                   (host.name not in members or not (members[host.name].is_alive or host.cluster_id))),
+    return sorted((host for host in hosts if members and must_join(host, members)),
                   key=lambda host: host.role == "standby")
 
 
 def find_predecessor(host: Host, hosts: list[Host]) -> str:
-    """Returns the dead member that a host with a new name replaces, or ""."""
-    members = find_members(hosts)
-    return min([] if host.name in members else find_unlisted(hosts, is_alive=False), default="",
+    """Returns the dead member that a host with a new name replaces, or "". Replicas replace only each other."""
+    is_replica = host.role == "replica"
+    members = find_members(hosts, is_replica)
+    return min([] if host.name in members else find_unlisted(hosts, is_alive=False, replicas=is_replica), default="",
                key=lambda name: (members[name].address != host.address, not members[name].is_voter))
 
 

@@ -22,6 +22,7 @@ setting() { read_entry /etc/op-conductor/op-conductor.env "$1"; }
 echo "name=$(setting RAFT_SERVER_ID)"
 echo "list=$(setting RAFT_INITIAL_MEMBERS | tr '\\n' ' ')"
 echo "optional=$(setting RAFT_OPTIONAL_MEMBERS | tr '\\n' ' ')"
+echo "replica=$(setting RAFT_REPLICA)"
 storage=$(setting RAFT_STORAGE_DIR)
 [ ! -e "${storage:-/var/lib/op-conductor}/$1" ] || echo storage=yes
 [ ! -e "${storage:-/var/lib/op-conductor}/$1.joined" ] || echo joined=yes
@@ -63,7 +64,7 @@ def survey(host: Host, reader: str) -> None:
     try:
         said = remote(host, 'exec sh -s "$1"', host.name, data=(reader + SURVEY).encode())
     except RemoteFailure as e:
-        if e.code != SSH_FAILED:
+        if e.code != SSH_FAILED and host.role != "replica":
             raise
         said, host.ssh_error = "", " ".join(e.said.splitlines()[-2:]) or "ssh failed"
     host.facts = {name: value.strip() for name, _, value in (line.partition("=") for line in said.splitlines())}

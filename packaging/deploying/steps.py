@@ -12,7 +12,7 @@ from typing import Callable
 from deploying import canary, rules
 from deploying.files import Release
 from deploying.hosts import ANSWERS, Host
-from deploying.ssh import CALL_TIMEOUT_S, RemoteFailure, check_host, remote, survey
+from deploying.ssh import CALL_TIMEOUT_S, SSH_FAILED, RemoteFailure, check_host, remote, survey
 from deploying.syntax import Failure, join_entry
 
 OF_ARCHIVE = ("install", "bin", "libexec", "files")  # not all of its directory: the CA's key may lie there
@@ -38,7 +38,7 @@ def say(text: str) -> None:
 
 @dataclasses.dataclass
 class Job:
-    hosts: list[Host]
+    hosts: list[Host]  # without the replicas, once the job exists
     release: Release
     keys: pathlib.Path | None
     wait_s: int
@@ -46,10 +46,21 @@ class Job:
     needs_canary: bool = True  # until a host that this run has changed has passed the test
     had_leader: bool = False
     was_publishing: bool = False
+    replicas: list[Host] = dataclasses.field(init=False)
+
+    def __post_init__(self) -> None:
+        self.replicas = [host for host in self.hosts if host.role == "replica"]
+        self.hosts = [host for host in self.hosts if host.role != "replica"]
+        for host in self.hosts:
+            host.listed_replicas = {replica.name for replica in self.replicas}
 
     @property
     def reached(self) -> list[Host]:
         return [host for host in self.hosts if not host.ssh_error]
+
+    @property
+    def all_reached(self) -> list[Host]:
+        return [host for host in self.hosts + self.replicas if not host.ssh_error]
 
     def survey(self) -> None:
         asked = self.reached
@@ -74,7 +85,9 @@ class Job:
         else:
             answers += host.variables.items()
             flags += ("--upgrade",)
-            if host.needs_list:
+            if host.role == "replica":  # The installer takes only the address from this list.
+                answers += [] if host.has_cluster else [("MEMBERS", f"{host.name}={host.address}")]
+            elif host.needs_list:
                 answers.append(("MEMBERS", rules.first_list(host, self.hosts)))
             elif rules.has_stale_list(host, self.hosts):
                 answers.append(("SET", f"raft.initial-members={rules.first_list(host, self.hosts)}"))
@@ -117,11 +130,14 @@ class Job:
         for line in self.install(host, reload_only=reload_only).splitlines():
             print(f"    {line}", flush=True)
 
-    def wait_for(self, find_obstacle: Callable[[], str], is_brief: bool = False, limit_s: float = 0) -> str:
-        """Returns what is still in the way at the deadline, or ""."""
+    def wait_for(self, find_obstacle: Callable[[], str], is_brief: bool = False, limit_s: float = 0,
+                 about: Host | None = None) -> str:
+        """Returns what is still in the way at the deadline, or "". Asks a replica only if the wait is about it."""
         deadline = time.monotonic() + (limit_s or (min(self.wait_s, SETTLE_S) if is_brief else self.wait_s))
         while True:
             is_last = time.monotonic() > deadline
+            if about and about.role == "replica" and not about.ssh_error:
+                survey(about, self.release.reader)
             self.survey()
             obstacle = find_obstacle()
             if not obstacle or is_last:
@@ -144,14 +160,34 @@ def conductorctl(host: Host, *words: str) -> str:
 
 def look_at_cluster(job: Job) -> None:
     def find_obstacle() -> str:
-        for host in job.reached:
-            check_host(host, job.reached)
+        for host in job.all_reached:
+            check_host(host, job.all_reached)
         is_electing = any(host.cluster_id for host in job.hosts) and not rules.find_observer(job.hosts)
         return "there is no leader" if is_electing else rules.obstacle_to_start(job.hosts)
 
+    for host in job.replicas:
+        survey(host, job.release.reader)
     job.wait_for(find_obstacle, is_brief=True)
-    if obstacle := rules.obstacle_to_start(job.hosts):
+    if obstacle := rules.obstacle_to_roles(job.hosts, job.replicas) or rules.obstacle_to_start(job.hosts):
         raise Failure(obstacle)
+    if job.replicas or rules.find_members(job.hosts, replicas=True):
+        for host in job.all_reached:
+            if rules.OLDER_THAN_REPLICAS.search(job.release.version_for(host)):
+                raise Failure(f"replicas need 0.5.0 or later on every member, but {host.name} would get an older "
+                              "release: use a later one")
+
+
+def plan_all(job: Job) -> dict[Host, str]:
+    """Returns the installer's output for each host that can be changed."""
+    plans = {}
+    for host in job.all_reached:
+        try:
+            plans[host] = job.plan(host)
+        except RemoteFailure as e:
+            if not is_excused(host, e):
+                raise
+            host.ssh_error = last_line(e.said) or "the installer has failed"
+    return plans
 
 
 # ---- membership ----
@@ -167,9 +203,11 @@ def change_membership(hosts: list[Host]) -> str:
     if observer is None:
         return "there is no leader. If a quorum is lost for good, follow docs/emergencies.md#permanent-quorum-loss"
     joiners = rules.find_joiners(hosts)
-    if not joiners:
-        return ""
-    host, version = joiners[0], str(observer.status["membership_version"])
+    return admit(joiners[0], observer, hosts) if joiners else ""
+
+
+def admit(host: Host, observer: Host, hosts: list[Host]) -> str:
+    version = str(observer.status["membership_version"])
     if dead := rules.find_predecessor(host, hosts):
         # Removing first keeps the quorum from growing while a voter is dead. But the replacement must be able to join.
         # Given a future version, the leader dials the host and checks its identity, but then changes nothing.
@@ -178,9 +216,11 @@ def change_membership(hosts: list[Host]) -> str:
             error = conductorctl(observer, "--yes", "remove", dead, version)
         done = f"{dead}: was removed, because {host.name} replaces it"
     else:
-        is_voter = rules.joins_as_voter(host, hosts)
-        error = conductorctl(observer, "add-voter" if is_voter else "add-nonvoter", host.name, host.address, version)
-        done = f"{host.name}: has joined as a {'voter' if is_voter else 'standby'}"
+        role = "voter" if rules.joins_as_voter(host, hosts) else "standby"
+        role = "replica" if host.role == "replica" else role
+        command = "add-voter" if role == "voter" else "add-nonvoter"
+        error = conductorctl(observer, command, host.name, host.address, version)
+        done = f"{host.name}: has joined as a {role}"
     if not error:
         say(done)
     return f"{host.name} has not joined at {host.address}: {error or 'the time is up. Run this again'}"
@@ -286,7 +326,7 @@ def restart(job: Job, host: Host) -> None:
     job.change(host, "upgrading")
     if not keeps_pause:
         return
-    job.wait_for(lambda: "" if host.leader else host.reason, is_brief=True)
+    job.wait_for(lambda: "" if host.leader else host.reason, is_brief=True, about=host)
     if not host.status.get("paused"):
         error = conductorctl(host, "pause")
         say(f"warning: {host.name}: is no longer paused: {error}" if error else f"{host.name}: is paused again")
@@ -340,6 +380,78 @@ def update_members(job: Job, left: list[Host]) -> str:
     return ""
 
 
+# ---- replicas ----
+
+def is_excused(host: Host, failure: RemoteFailure) -> bool:
+    """Whether the host is a replica whose own state explains the failure. Otherwise its settings are suspect."""
+    return host.role == "replica" and (failure.code == SSH_FAILED or not (host.is_new or host.is_well))
+
+
+def join_replica(job: Job, host: Host) -> str:
+    """Like change_membership, for one replica."""
+    if not rules.must_join(host, rules.find_members(job.hosts, replicas=True)):
+        return ""
+    observer = rules.find_observer(job.hosts)
+    return admit(host, observer, job.hosts) if observer else f"{host.name} cannot join, because there is no leader"
+
+
+def update_replica(job: Job, host: Host) -> str:
+    """Returns the error, or ""."""
+    try:
+        if not host.needs_restart:
+            reload(job, host)
+        if host.is_new:
+            job.change(host, "setting up")
+        elif host.needs_restart:
+            restart(job, host)
+    except RemoteFailure as e:
+        if not is_excused(host, e) or (host.status and not host.runs_as_replica):
+            return str(e)
+        say(f"warning: {e}")
+    problem = job.wait_for(lambda: join_replica(job, host), about=host)
+    if not problem and host.reason != "replica":  # It may need hours to sync, which is no reason to wait.
+        job.wait_for(lambda: "" if host.reason == "replica" else host.reason, is_brief=True, about=host)
+    return problem
+
+
+def update_replicas(job: Job) -> str:
+    """Comes last, so that no replica delays a sequencer, and the voters know the role. Returns what is left, or ""."""
+    def find_old_voters() -> str:
+        return " and ".join(rules.find_old_voters(job.hosts))
+
+    left = [host for host in job.replicas if not host.ssh_error]
+    if left and (old := job.wait_for(find_old_voters, is_brief=True)):
+        return f"no replica was changed, because every voter needs 0.5.0 or later first: upgrade {old}"
+    for host in left:  # The earlier steps may have taken minutes.
+        survey(host, job.release.reader)
+    # Public nodes need one replica that follows the chain, so those that do not come first.
+    for host in sorted(left, key=lambda host: host.is_well):
+        if not host.ssh_error and (problem := update_replica(job, host)):
+            return problem
+    return ""
+
+
+def warn_of_skipped_replicas(job: Job) -> None:
+    for host in job.replicas:
+        if host.ssh_error:
+            say(f"warning: {host.name}: this replica is skipped. Run this again when it works. {host.ssh_error}")
+
+
+def describe_replicas(job: Job) -> None:
+    members = rules.find_members(job.hosts, replicas=True)
+    warn_of_skipped_replicas(job)
+    for host in (host for host in job.replicas if not host.ssh_error):
+        if host.reason == "replica":
+            say(f"{host.name}: {host.status['version']}, replica")
+        else:
+            say(f"warning: {host.name}: this replica does not follow the chain: {host.reason}")
+        if host.name in members:
+            describe_address(host, members[host.name])
+    describe_unlisted(members, job.replicas)
+
+
+# ---- the whole run ----
+
 def carry_out(job: Job) -> None:
     was_sequencing = rules.is_sequencing(job.hosts)
     # Only a host that has no storage, or that says so itself, is certain to be outside the quorum.
@@ -368,11 +480,24 @@ def carry_out(job: Job) -> None:
         if obstacle := job.wait_for(lambda: rules.obstacle_to_finish(job.hosts, was_sequencing)):
             raise Failure(f"the hosts are set up, but the cluster does not work. {obstacle}")
         describe_members(job.hosts)
+    of_replicas = update_replicas(job)
+    describe_replicas(job)
+    if not problem:
         explain_halt_or_pause(job.reached)
     skipped = [f"{host.name} is unreachable and was skipped. Run this again when it is back, or replace it "
                "(docs/everyday.md#replace-a-node)" for host in job.hosts if host.ssh_error]
-    if problem or skipped:
-        raise Failure(".\n".join(filter(None, [problem, *skipped])))
+    if problem or of_replicas or skipped:
+        raise Failure(".\n".join(filter(None, [problem, of_replicas, *skipped])))
+
+
+def describe_address(host: Host, member: rules.Member) -> None:
+    if member.address != host.address:
+        say(f"{host.name}: keeps its address in the cluster, {member.address} (to change it: docs/migrate.md)")
+
+
+def describe_unlisted(members: dict[str, rules.Member], hosts: list[Host]) -> None:
+    for name in sorted(set(members) - {host.name for host in hosts}):
+        say(f"{name}: is a member, but not in the list (to remove it: conductorctl remove {name})")
 
 
 def describe_members(hosts: list[Host]) -> None:
@@ -382,13 +507,11 @@ def describe_members(hosts: list[Host]) -> None:
             continue
         say(f"{host.name}: {host.status['version']}, {host.reason}{', standby' * (not member.is_voter)}"
             f"{', leads' * (host.leader == host.name)}")
-        if member.address != host.address:
-            say(f"{host.name}: keeps its address in the cluster, {member.address} (to change it: docs/migrate.md)")
+        describe_address(host, member)
         if member.is_voter == (host.role == "standby"):
             role, command = ("voter", "demote") if member.is_voter else ("standby", "add-voter")
             say(f"{host.name}: stays a {role}, unlike in the list (to change it: conductorctl {command} {host.name})")
-    for name in sorted(set(members) - {host.name for host in hosts}):
-        say(f"{name}: is a member, but not in the list (to remove it: conductorctl remove {name})")
+    describe_unlisted(members, hosts)
 
 
 def explain_halt_or_pause(hosts: list[Host]) -> None:

@@ -55,12 +55,14 @@ def test_lines(path):
 
 def test_template(path):
     text = (PACKAGING / "archive/cluster.ini").read_text()
-    for start in ("ROLE=", "L1_RPC=", "[seq-4]", "ADDRESS="):
+    for start in ("ROLE=", "L1_RPC=", "[seq-4]", "ADDRESS=", "[replica-1]", "NODE_COMMAND=", "    --"):
         text = text.replace(f"#{start}", start)
     path.write_text(text.replace("\n", "  # paris\n"))
     path.with_name("op-node.env").write_text("export OP_NODE_P2P_SEQUENCER_KEY=1 # paris")
-    hosts = read_hosts(path)
-    assert "paris" not in repr(hosts) and "sequencer.key" not in repr(hosts)
+    *hosts, replica = read_hosts(path)
+    assert "paris" not in repr([*hosts, replica]) and "sequencer.key" not in repr(hosts)
+    read_env_files(replica)
+    assert replica.role == "replica" and not replica.variables and "--p2p.static" in replica.values["NODE_COMMAND"]
     assert [host.role for host in hosts] == ["sequencer", "sequencer", "witness", "standby"]
     for host in hosts:
         read_env_files(host)
@@ -69,7 +71,7 @@ def test_template(path):
         assert not host.warnings
     for text in ("", "OP_NODE_P2P_SEQUENCER_KEY="):
         path.with_name("op-node.env").write_text(text)
-        for host in read_hosts(path):
+        for host in read_hosts(path)[:-1]:
             read_env_files(host)
             assert ("sequencer key" in str(host.warnings)) == (host.role != "witness")
 
