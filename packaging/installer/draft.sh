@@ -37,8 +37,9 @@ draft_settings() {
     [ -z "$L1_RPC" ] || set_option L1_RPC "$L1_RPC"
     [ "$mode" != bootstrap ] || set_option RAFT_BOOTSTRAP true
     case $CONSENSUS_ADDR in *:*) set_default RPC_ADDR :: ;; esac
+    ! becomes_replica || forget_sequencer_settings
     if [ -n "$MEMBERS" ]; then
-        set_option RAFT_INITIAL_MEMBERS "$MEMBERS"
+        is_replica || set_option RAFT_INITIAL_MEMBERS "$MEMBERS"
         set_option CONSENSUS_ADVERTISED "$entry"
     fi
     draft_keys
@@ -47,12 +48,22 @@ draft_settings() {
         line=${rest%%"$NEWLINE"*} rest=${rest#*"$NEWLINE"}
         set_option "$(env_name "${line%%=*}")" "${line#*=}"
     done
-    if is_given raft.witness; then case $(wanted raft.witness) in 1|[tT]*) delete_sequencer_key ;; esac; fi
+    if is_given raft.witness && is_true "$(wanted raft.witness)"; then delete_node_variables 'P2P_SEQUENCER_KEY$'; fi
 }
-delete_sequencer_key() {
-    for name in $(with_entry "$draft_env" '' 'for (key in values) if (key ~ /_NODE_P2P_SEQUENCER_KEY$/) print key'); do
+delete_node_variables() { # delete_node_variables REGEX, which matches what follows the client's prefix
+    for name in $(with_entry "$draft_env" '' 'for (key in values) if (key ~ /_NODE_('"$1"')/) print key'); do
         ! is_node_variable "$name" || set_option "$name" ''
     done
+}
+# This comes before the given settings, so that op-conductor --check refuses any of those that a replica must not have.
+forget_sequencer_settings() {
+    delete_node_variables '(P2P_)?(SEQUENCER|SIGNER|CONDUCTOR)_|MODE$'
+    advertised=$(listed_address "$(configured RAFT_INITIAL_MEMBERS),$(configured RAFT_OPTIONAL_MEMBERS)")
+    [ -z "$advertised" ] || set_default CONSENSUS_ADVERTISED "$advertised"
+    for name in RAFT_INITIAL_MEMBERS RAFT_OPTIONAL_MEMBERS SHADOW_GO_RPC; do
+        [ -z "$(configured $name)" ] || set_option $name ''
+    done
+    ! is_true "$(configured RAFT_BOOTSTRAP)" || set_option RAFT_BOOTSTRAP false
 }
 
 check_draft() {

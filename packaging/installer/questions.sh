@@ -2,6 +2,9 @@
 # Finds each setting that was not given: in the present configuration, else from the user, else its default.
 
 configured() { read_entry "$env_file" "$1"; }
+is_true() { case $1 in 1|[tT]*) ;; *) false ;; esac; }
+is_replica() { is_true "$(wanted raft.replica)"; }
+becomes_replica() { is_replica && ! is_true "$(configured RAFT_REPLICA)"; }
 may_ask() { [ $yes -eq 0 ] && [ -t 0 ]; }
 # prompt QUESTION: leaves the answer in $value. A pasted command may go on in the next line.
 prompt() {
@@ -118,10 +121,21 @@ check_port() {
 check_endpoint() {
     case $2 in http://?*|https://?*|ws://?*|wss://?*|[./]*|*.ipc) ;; *) refuse_value "$2" "--$1 is not a URL, nor the path of an IPC socket" ;; esac
 }
+check_replica() {
+    [ "$mode" != bootstrap ] || die "a replica cannot start a cluster: use --join"
+    [ -z "$MEMBERS" ] || [ "$MEMBERS" = "$ID=$entry" ] ||
+        die "a replica is not an initial member: leave it out of the others' --members, and list only $ID=$entry here"
+    becomes_replica && [ $is_new -eq 0 ] || return 0
+    look
+    case $(count_voters) in
+        voter*|leader*) die "$ID is a voter, which a replica must not be: first run sudo conductorctl demote $ID" ;;
+    esac
+}
 # op-conductor --check has the last word. These come first, because a checkout takes minutes to build.
 check_answers() {
     for name in NODE_RPC EXECUTION_RPC L1_RPC join; do lower_scheme $name; done
     case $ID in *[@/[:space:]]*) refuse_value "$ID" "--id '$ID': a name must not contain '@', '/' or a space" ;; esac
+    ! is_replica || check_replica
     case $CONSENSUS_ADDR in */*|*' '*|\[*)
         refuse_value "$CONSENSUS_ADDR" "--consensus-addr $CONSENSUS_ADDR is not a host name or an IP address, without scheme and brackets" ;;
     esac

@@ -19,7 +19,7 @@ look() {
     case $health in ''|unknown|node_unreachable) grade=0 ;; esac
     # A pause hides how op-node is. While the chain stands, every head is old.
     case $reason:$health in
-        ready:*|witness:*|paused:ok|paused:unsafe_lag|drained:ok|drained:unsafe_lag|held_down:ok)
+        ready:*|witness:*|replica:*|paused:ok|paused:unsafe_lag|drained:ok|drained:unsafe_lag|held_down:ok)
             [ -z "$(text_of id)" ] || grade=2 ;; # the leader's
     esac
 }
@@ -182,19 +182,28 @@ has_seat() {
     [ $is_new -eq 0 ] && [ "$reason" != not_a_member ] &&
         ctl members --json 2> /dev/null | tr -d ' \t\n' | grep -qF "\"id\":\"$ID\",\"addr\":\"$(own_address)\",\"suffrage\":$1"
 }
+# An older leader would take a replica for a standby, and might promote it.
+check_voters_know_replicas() { # check_voters_know_replicas URL of the leader
+    old=$(with_members "$(ctl --rpc "$1" status --json 2> /dev/null)" 'END {
+        of[own["node"], "version"] = own["version"]
+        for (name in names) if (of[name, "suffrage"] == "0" && of[name, "version"] ~ /^v0\.[1-4]\./) printf " %s", name }')
+    [ -z "$old" ] || die "$ID runs, but has not joined: a replica needs 0.5.0 or later on every voter. Upgrade$old, and run this again"
+}
 join_cluster() {
     shown=$(printf '%s' "$join" | sed 's|//.*@|//|')
-    if [ $dry -eq 1 ]; then run conductorctl --rpc "$shown" add-voter "$ID" "$(own_address)"; return; fi
+    role=voter
+    ! is_replica || role=nonvoter
+    if [ $dry -eq 1 ]; then run conductorctl --rpc "$shown" "add-$role" "$ID" "$(own_address)"; return; fi
     # An invitation also renews a certificate. That must neither promote a standby nor depend on the leader's RPC port.
     if has_seat '' && [ -n "$(text_of id)" ]; then say "$ID is a member already"; return; fi
-    role=voter
     ! has_seat 1 || role=nonvoter
     say "$ID joins the cluster and catches up"
-    until leader=$(leader_rpc "$join") && [ -n "$leader" ] &&
+    until leader=$(leader_rpc "$join") && [ -n "$leader" ] && { ! is_replica || check_voters_know_replicas "$leader"; } &&
         message=$(ctl --rpc "$leader" "add-$role" "$ID" "$(own_address)" 2>&1); do
         time_left || give_up "$shown: ${message:-no leader was found there. Is this the RPC of a member, is its port open, and does the cluster need an invitation (see --help)?}"
         sleep 0.5
     done
+    ! is_replica || role=replica
     say "$ID is now a $role; the leader is $(ctl --rpc "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
 }
 
@@ -203,7 +212,7 @@ is_outside() { [ "$reason" = not_a_member ] && [ "$mode" != join ]; }
 # Whether the node is as far up as it can be without an operator. A new cluster is paused until somebody resumes it.
 has_come_up() {
     [ "$grade" -ge "$grade_before" ] || return
-    case $reason:$grade in ready:2|witness:2) return 0 ;; esac
+    case $reason:$grade in ready:2|witness:2|replica:2) return 0 ;; esac
     [ "$(text_of paused)" = true ] || [ "$reason" = drained ] || is_outside || return
     if is_listed || is_outside; then # the other members may not run yet, or must add it
         [ "$grade" -ge 1 ] || [ -z "$NODE_COMMAND" ]
@@ -217,7 +226,7 @@ wait_for_node() {
         look
         return
     fi
-    if [ $is_new -eq 1 ] && [ -z "$NODE_COMMAND" ] && [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RAFT_WITNESS)" != true ]; then
+    if [ $is_new -eq 1 ] && [ -z "$NODE_COMMAND" ] && [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RAFT_WITNESS)" != true ] && ! is_replica; then
         say "$ID runs. op-node takes part when it is started like this (sudo conductorctl token node prints TOKEN):"
         say "    OP_NODE_CONDUCTOR_RPC=http://any:TOKEN@127.0.0.1:$RPC_PORT op-node --sequencer.enabled --sequencer.stopped --rpc.enable-admin --rpc.addr=127.0.0.1 --conductor.enabled ..."
         look
@@ -235,7 +244,9 @@ wait_for_node() {
         fi
         sleep 0.2
     done
+    [ "$reason" != replica ] || reason='a replica that follows the chain'
     if [ -n "$(text_of id)" ] && ! is_outside; then say "$ID runs and is $reason"; return; fi
+    if is_replica; then say "$ID runs, and waits to be added with: conductorctl add-nonvoter $ID $(own_address)"; return; fi
     why=$(text_of outside)
     say "$ID runs, and waits for the other members${why:+: $why}"
 }
@@ -251,7 +262,7 @@ explain_halt_or_pause() {
 name_next_steps() {
     say "configuration: $env_file   log: journalctl -u op-conductor   status: sudo conductorctl status"
     explain_halt_or_pause
-    [ $is_new -eq 1 ] || return 0
+    [ $is_new -eq 1 ] && ! is_replica || return 0
     if is_listed; then
         [ -z "$KEYS" ] || [ ! -e "$KEYS/ca.key" ] || say "keep one copy of $KEYS in a safe place, for new machines. This one no longer needs it"
         return

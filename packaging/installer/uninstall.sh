@@ -4,16 +4,22 @@
 UNREACHABLE_MS=2000
 DISK_HANGS_MS=10000
 
-# Prints this node's part in the cluster, the number of voters, and how many of the other voters work and are ready.
-# It needs only those fields of $status that every release has. conductorctl indents a field by one tab per level.
-count_voters() {
-    printf '%s\n' "$status" | awk -F '\t' -v unreachable_ms=$UNREACHABLE_MS -v hangs_ms=$DISK_HANGS_MS '
-        function is_recent(age) { return age ~ /^[0-9]+$/ && age + 0 <= unreachable_ms }
+# with_members STATUS PROGRAM: the program, in awk, has the top-level fields in `own`, the members in `names`, and their
+# fields in `of`. conductorctl indents a field by one tab per level.
+with_members() {
+    printf '%s\n' "$1" | awk -F '\t' -v unreachable_ms=$UNREACHABLE_MS -v hangs_ms=$DISK_HANGS_MS '
         NF < 3 { next }
         { depth = NF - 2; key = $(NF - 1); value = $NF; gsub(/[":]/, "", key); gsub(/"|,$/, "", value) }
         depth == 1 && key != "" { section = key; own[key] = value }
         section == "servers" && depth == 3 && key == "id" { names[name = value] }
         section == "servers" && (depth == 3 || depth == 4) { of[name, key] = value }
+        '"$2"
+}
+# Prints this node's part in the cluster, the number of voters, and how many of the other voters work and are ready.
+# It needs only those fields of $status that every release has.
+count_voters() {
+    with_members "$status" '
+        function is_recent(age) { return age ~ /^[0-9]+$/ && age + 0 <= unreachable_ms }
         END {
             part = "none"
             for (name in names) {

@@ -160,6 +160,23 @@ def node_variables(file):
     FILE.write_text(before)
 
 
+def replica(file):
+    """The machine is set up as a sequencer, with a list of members."""
+    before, role = FILE.read_text(), ("--set", "raft.replica=true")
+    file.write_text(f"OP_NODE_P2P_SEQUENCER_KEY={KEY}\nOP_NODE_SIGNER_HEADER={KEY}\nOP_NODE_SEQUENCER_ENABLED=true")
+    install("--node-env-file", file, "--node-command", "true")
+    refused("cannot start a cluster", *role, "--bootstrap")
+    refused("not an initial member", *role, "--members", "a=127.0.0.1:50050,b=127.0.0.2:50050")
+    refused("a replica never sequences", *role, "--node-env-file", file)
+    refused("must not be able to sign", *role, "--node-command", f"true --p2p.sequencer.key={KEY}")
+    assert "add-nonvoter a 127.0.0.1:50050" in install("--dry-run", *role, "--join", "127.0.0.1")
+    install(*role)
+    assert KEY not in FILE.read_text() and "\nOP_NODE_X=" in FILE.read_text()
+    install("--members", "a=127.0.0.1:50051")
+    assert "_ADVERTISED=127.0.0.1:50051\n" in FILE.read_text() and "_RAFT_INITIAL_MEMBERS=a" not in FILE.read_text()
+    FILE.write_text(before)
+
+
 def appended_secrets():
     def token(text):
         SECRET.write_text(text)
@@ -183,5 +200,6 @@ def test_settings(bin_dir, tmp_path):
     mistakes()
     forms(tmp_path)
     node_variables(tmp_path / "op-node.env")
+    replica(tmp_path / "op-node.env")
     appended_secrets()
     assert "add-voter a 127.0.0.1:50050" in install("--dry-run", "--join", "127.0.0.1"), "not the advertised address"
