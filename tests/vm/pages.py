@@ -9,7 +9,7 @@ import sys
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "real_stack"))
 import manual  # noqa: E402
 
-PAGES = ("install.md", "everyday.md", "access.md", "upgrading.md")
+PAGES = ("install.md", "everyday.md", "access.md", "upgrading.md", "replicas.md")
 NOT_FOR_DEPLOY = {"install.md#install-one-host-at-a-time", "install.md#run-without-the-installer"}
 PLAYED_AS_SCENARIO = {"everyday.md#keep-a-preferred-leader"}  # by tests/scenarios/incidents.py
 DOCTOR_WARNS = 5
@@ -73,7 +73,8 @@ class Reader:
 
 
 def check_coverage():
-    plays = "".join(pathlib.Path(__file__).with_name(name).read_text() for name in ("procedures.py", "dead_hosts.py"))
+    files = ("procedures.py", "dead_hosts.py", "replica_hosts.py")
+    plays = "".join(pathlib.Path(__file__).with_name(name).read_text() for name in files)
     played = {section: names.count(",") + 1 for names, section in re.findall(r'(.*) = blocks\("(.*)"\)', plays)}
     written = {f"{page}#{anchor}": len(found) for page in PAGES for anchor, found in manual.sections(page).items()}
     wrong = {section for section, _ in played.items() ^ written.items()} - NOT_FOR_DEPLOY - PLAYED_AS_SCENARIO
