@@ -61,8 +61,10 @@ static void rule_failed_commit(const struct head_input *in, const struct member_
     const bool has_failed = m->is_recent && m->branch.failed_index != 0 && block_id_equal(&m->unacknowledged, head);
     if (!has_failed || !hash_is_known(parent.hash))
         return;
+    /* A replica that missed the override's blocks is given the failed one. It must not keep the chain halted, because
+     * no sequencer can continue from that block. */
     for (unsigned i = 0; i < in->members->count; i++)
-        if (may_have_head(in, &in->members->of[i]))
+        if (!in->members->of[i].is_replica && may_have_head(in, &in->members->of[i]))
             return;
     for (unsigned i = 0; i < in->members->count; i++) {
         const struct member_report *other = &in->members->of[i];

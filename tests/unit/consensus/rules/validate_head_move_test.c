@@ -454,6 +454,12 @@ static void a_head_whose_commit_failed_yields_to_a_quorums_branch(void **state)
             continue;
         assert_block(v.head, make_block(HEAD_BLOCK - 1, 1));
         assert_true(members_validate((struct head_input){.last_index = 10}).must_wait);
+        /* A further member on the failed block prevents the rewind, unless it is a replica. */
+        members.of[3] = (struct member_report){.is_recent = true, .is_node_up = true, .head = proposer->unacknowledged};
+        members.count = 4;
+        assert_int_equal(members_validate((struct head_input){.last_index = 9}).evidence.kind, EVIDENCE_NONE);
+        members.of[3].is_replica = true;
+        assert_int_equal(members_validate((struct head_input){.last_index = 9}).evidence.kind, EVIDENCE_FAILED_COMMIT);
     }
 }
 
