@@ -185,7 +185,7 @@ void check_posted(struct opnode *o, uint32_t block)
     if (h->last_verb != NODE_CMD_FOLLOW)
         return;
     w->blocks[block].was_fed = true;
-    w->fed_count++;
+    w->fed_count += !h->options.raft_replica; /* A replica does not wait for gossip. */
 }
 
 void check_leaving(struct opnode *o)

@@ -51,6 +51,8 @@ void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *
         if (configuration_from_entry(e, &c->committed) != 0)
             world_fail(w, "%s applied a configuration that cannot be read", h->options.server_id);
         c->committed.index = index;
+        if (w->replica_member.host != NULL && world_is_voter(w->replica_member.host))
+            world_fail(w, "the replica is promoted");
     }
     if (v.state == RAFT_ROLE_LEADER && term == v.term) {
         check_majority(h, index, term);

@@ -129,7 +129,7 @@ static void wake(struct host *h)
 static void connect_all(struct host *h)
 {
     struct world *w = h->world;
-    for (unsigned i = 0; i < w->host_count; i++)
+    for (unsigned i = 0; i < w->machine_count; i++)
         if (i != h->index && w->hosts[i].cons.up && world_is_connected(w, i, h->index))
             consensus_reconnect(h, &w->hosts[i]);
 }
@@ -165,6 +165,7 @@ void consensus_start(struct host *h)
     wake(h);
     memcpy(n->core.config.common.server_id, h->options.server_id, sizeof n->core.config.common.server_id);
     n->core.config.election_timeout_ms = NODE_ET_MS;
+    n->core.config.is_replica = h->options.raft_replica;
     n->core.config.listed = h->options.listed;
     n->core.config.auto_rejoin = h->options.auto_rejoin;
     n->core.config.replace_voter_after_ms = h->options.replace_voter_after_ms;
@@ -223,7 +224,7 @@ void consensus_kill(struct host *h, bool peers_see_it)
     channel_clear(&h->channels[RPC_TO_CONS]);
     channel_clear(&h->channels[CONS_TO_RPC]);
     rpc_consensus_down(h);
-    for (unsigned i = 0; peers_see_it && i < w->host_count; i++)
+    for (unsigned i = 0; peers_see_it && i < w->machine_count; i++)
         if (i != h->index && w->hosts[i].cons.up && w->hosts[i].node->core.driver != NULL &&
             world_is_connected(w, i, h->index) && dice_chance(&w->dice, 70)) {
             driver_peer_gone(w->hosts[i].node->core.driver, w->now_ms, h->raft_id);

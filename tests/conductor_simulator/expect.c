@@ -25,7 +25,7 @@ void run_ms(struct world *w, uint64_t ms)
 
 void describe(struct world *w)
 {
-    for (unsigned i = 0; i < w->host_count; i++) {
+    for (unsigned i = 0; i < w->machine_count; i++) {
         const struct host *h = &w->hosts[i];
         const struct opnode *o = &h->opnode;
         const struct sim_block *b = opnode_head(o);

@@ -81,8 +81,8 @@ void faults_heal_links(struct world *w)
     bool before[HOSTS_MAX][HOSTS_MAX];
     memcpy(before, w->network.cut, sizeof before);
     memset(w->network.cut, 0, sizeof w->network.cut);
-    for (unsigned i = 0; i < w->host_count; i++)
-        for (unsigned k = i + 1; k < w->host_count; k++)
+    for (unsigned i = 0; i < w->machine_count; i++)
+        for (unsigned k = i + 1; k < w->machine_count; k++)
             if ((before[i][k] || before[k][i]) && w->hosts[i].cons.up && w->hosts[k].cons.up)
                 consensus_reconnect(&w->hosts[i], &w->hosts[k]);
 }
@@ -139,7 +139,7 @@ void faults_cut_off(struct host *h, bool from_it, bool to_it)
 {
     struct world *w = h->world;
     world_log(w, h, "is cut off");
-    for (unsigned i = 0; i < w->host_count; i++) {
+    for (unsigned i = 0; i < w->machine_count; i++) {
         w->network.cut[h->index][i] |= from_it && i != h->index;
         w->network.cut[i][h->index] |= to_it && i != h->index;
     }

@@ -175,7 +175,7 @@ void outbound_watch(struct outbound *h, outbound_lost_fn lost, void *ctx)
 void health_drop_connections(struct opnode *o)
 {
     struct world *w = o->host->world;
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+    for (struct host *h = w->hosts; h < w->hosts + w->machine_count; h++) {
         if (h->healthd == NULL || h->asks != o)
             continue;
         for (struct outbound_call *r = h->healthd->http.list; r != NULL; r = r->next) {
@@ -213,6 +213,7 @@ void health_start(struct host *h)
     d->http.host = h;
     d->config.node_managed = h->managed;
     d->config.is_witness = h->witness;
+    d->config.is_replica = h->options.raft_replica;
     memcpy(d->config.l1_rpc, h->options.l1_rpc, sizeof d->config.l1_rpc);
     h->asks->told_count = 0;
     d->config.interval_ms = h->options.health_interval_ms;

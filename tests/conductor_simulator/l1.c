@@ -121,7 +121,7 @@ static void set_head(struct world *w, uint32_t head)
     l->finalized = l1_at(w, head, l->blocks[head].number - L1_REORG_MAX);
     world_log(w, NULL, "L1 has block %" PRIu64 " (%u), with batches up to %" PRIu64, l->blocks[head].number, head,
               w->blocks[l->blocks[head].batched].id.number);
-    for (unsigned i = 0; i < w->host_count; i++)
+    for (unsigned i = 0; i < w->machine_count; i++)
         opnode_announce_l1(&w->hosts[i].opnode);
 }
 

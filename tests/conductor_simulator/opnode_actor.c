@@ -33,7 +33,8 @@ static void carry_out(struct opnode *o, const struct admin_call *call)
     switch (call->what) {
     case CALL_IS_ACTIVE:
     case CALL_IS_ENABLED:
-        answer_bool(o->host->world, call->id, call->what == CALL_IS_ENABLED || o->active);
+        answer_bool(o->host->world, call->id,
+                    call->what == CALL_IS_ENABLED ? !o->host->options.raft_replica : o->active);
         break;
     case CALL_START:
         start(o, call);

@@ -172,7 +172,7 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
     else if (request_is(method, "admin_sequencerActive"))
         answer_bool(w, id, o->active);
     else if (request_is(method, "admin_conductorEnabled"))
-        answer_bool(w, id, true);
+        answer_bool(w, id, !o->host->options.raft_replica);
     else if (request_is(method, "opp2p_peerStats"))
         answer_peers(w, id, opnode_count_peers(o));
     else if (request_is(method, "opp2p_self"))

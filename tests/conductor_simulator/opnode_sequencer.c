@@ -142,14 +142,14 @@ static void gossip(struct opnode *o, uint32_t block)
 {
     struct world *w = o->host->world;
     bool is_published = o->unsigned_until_ms <= w->now_ms && passes_validation(o->host, block), is_received = false;
-    for (struct host *h = w->hosts; is_published && h < w->hosts + w->host_count; h++) {
+    for (struct host *h = w->hosts; is_published && h < w->hosts + w->machine_count; h++) {
         if (!opnode_are_peers(o, &h->opnode) || w->network.cut[o->host->index][h->index] ||
             h->opnode.no_gossip_until_ms > w->now_ms || !passes_validation(h, block) ||
             dice_chance(&w->dice, w->gossip_loss_percent))
             continue;
         opnode_hear(&h->opnode, block, now_ms(o) + 2 + dice_below(&w->dice, 30));
         is_received |= (h->truth.flaws & FLAWS_UNABLE & ~FLAW(BEHIND)) == 0 && world_member(h) != NULL &&
-                       world_is_connected(w, o->host->index, h->index);
+                       !h->options.raft_replica && world_is_connected(w, o->host->index, h->index);
     }
     if (w->blocks[block].slot_ms + GOSSIP_AGE_MAX_MS >= world_true_ms(w))
         truth_note_gossip(o->host, is_received);

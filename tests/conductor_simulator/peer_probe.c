@@ -24,7 +24,7 @@ struct peer_probe *peer_probe_start(struct peers *p, const char *host_port, uint
     struct world *w = p->host->world;
     struct peer_probe *probe = calloc(1, sizeof *probe);
     unsigned number = 0;
-    if (probe == NULL || sscanf(host_port, "host:%u", &number) != 1 || number == 0 || number > w->host_count)
+    if (probe == NULL || sscanf(host_port, "host:%u", &number) != 1 || number == 0 || number > w->machine_count)
         abort();
     *probe = (struct peer_probe){.next = p->probes,
                                  .peers = p,

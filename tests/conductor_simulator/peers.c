@@ -68,7 +68,7 @@ void peers_set_status_report(struct peers *p, const struct msg_status_report *re
     p->told[self].record = *record;
     p->told[self].at_ms = w->now_ms;
     p->told[self].raft_id = p->host->raft_id;
-    for (unsigned i = 0; i < w->host_count; i++) {
+    for (unsigned i = 0; i < w->machine_count; i++) {
         struct peers *to = &w->hosts[i].peers;
         if (i == self || w->network.cut[self][i] || !w->hosts[i].cons.up || !peers_may_talk(p->host, to->host))
             continue;
@@ -87,7 +87,7 @@ static void take_records(struct host *h)
 {
     struct world *w = h->world;
     h->peers.coming_ms = NEVER;
-    for (unsigned i = 0; i < w->host_count; i++) {
+    for (unsigned i = 0; i < w->machine_count; i++) {
         if (!h->peers.coming[i].valid)
             continue;
         if (h->peers.coming[i].at_ms > w->now_ms) {
@@ -127,16 +127,21 @@ bool peers_is_connected(const struct peers *p, uint64_t id)
     return to != NULL && world_is_connected(p->host->world, p->host->index, to->index) && to->cons.up;
 }
 
-unsigned peers_announced_level(const struct peers *p, uint64_t id)
+static bool is_replica(const struct peers *p, uint64_t id)
 {
-    (void)p, (void)id;
-    return LEVEL_HIGHEST;
+    const struct host *replica = p->host->world->replica_member.host;
+    return replica != NULL && replica->raft_id == id;
 }
 
 bool peers_announced_replica(const struct peers *p, uint64_t id)
 {
-    (void)p, (void)id;
-    return false;
+    return is_replica(p, id) && (id == p->host->raft_id || peers_is_connected(p, id) || peers_contact_ms(p, id) != 0);
+}
+
+/* A member that has not heard from the replica since its own start must learn the role from the log. */
+unsigned peers_announced_level(const struct peers *p, uint64_t id)
+{
+    return is_replica(p, id) && !peers_announced_replica(p, id) ? 0 : LEVEL_HIGHEST;
 }
 
 uint64_t peers_tls_refused_total(const struct peers *p)
@@ -219,6 +224,7 @@ void peers_make_hello(const struct host *h, struct frame_hello *ret)
 {
     *ret =
         (struct frame_hello){.raft_id = h->raft_id, .formation = h->peers.formation, .proposal_level = LEVEL_HIGHEST};
+    ret->features = h->options.raft_replica ? FEATURE_REPLICA : 0;
     memcpy(ret->name, h->options.server_id, sizeof ret->name);
     if (h->node == NULL)
         return;

@@ -22,7 +22,7 @@ static void wake(struct host *h)
 
 static const struct host *find_name(const struct world *w, const char *name)
 {
-    for (const struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+    for (const struct host *h = w->hosts; h < w->hosts + w->machine_count; h++)
         if (strcmp(h->options.server_id, name) == 0)
             return h;
     return NULL;
@@ -45,6 +45,9 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
     if (type == MSG_NODE_CMD && ((const struct msg_node_cmd *)body)->verb == NODE_CMD_TAKEOVER &&
         h->world->begin == BEGIN_LISTED && !h->world->was_resumed)
         world_fail(h->world, "%s starts its sequencer, and nobody has resumed an initial member", h->options.server_id);
+    if (type == MSG_NODE_CMD && ((const struct msg_node_cmd *)body)->verb == NODE_CMD_TAKEOVER &&
+        h->options.raft_replica)
+        world_fail(h->world, "the replica starts its sequencer");
     if (type == MSG_TRANSFER && !h->world->liveness.is_on)
         check_transfer(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
     if (type == MSG_ADMIN_RESULT && h->refusal.caller != 0 && request_id == h->refusal.request_id)

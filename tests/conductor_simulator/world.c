@@ -75,7 +75,7 @@ void world_log(struct world *w, const struct host *h, const char *format, ...)
 struct host *world_find_id(struct world *w, uint64_t raft_id)
 {
     uint64_t index = (raft_id - 1) % HOSTS_MAX;
-    return raft_id > 0 && index < w->host_count && raft_id <= w->hosts[index].raft_id ? &w->hosts[index] : NULL;
+    return raft_id > 0 && index < w->machine_count && raft_id <= w->hosts[index].raft_id ? &w->hosts[index] : NULL;
 }
 
 const struct member *world_member(const struct host *h)
@@ -149,21 +149,28 @@ void world_empty_disk(struct host *h)
     h->storage.has_mark = h->storage.has_mark && h->storage.is_set_aside;
     h->storage.is_set_aside = false;
     network_drop_of(&w->network, h->index);
-    for (unsigned i = 0; i < w->host_count; i++)
+    for (unsigned i = 0; i < w->machine_count; i++)
         w->hosts[i].peers.coming[h->index].valid = false;
 }
 
 /* ---- begin and end ---- */
 
+static void add_member(struct membership *m, const struct host *h, enum member_role role)
+{
+    struct member *added = &m->members[m->count++];
+    *added = (struct member){.id = h->raft_id, .role = role};
+    snprintf(added->address, sizeof added->address, "%s@host:%u", h->options.server_id, h->index + 1);
+}
+
 static void form_cluster(struct world *w, unsigned count)
 {
-    struct membership m = {.count = count, .index = 1};
-    for (unsigned i = 0; i < count; i++) {
-        m.members[i] = (struct member){.id = w->hosts[i].raft_id, .role = MEMBER_VOTER};
-        snprintf(m.members[i].address, sizeof m.members[i].address, "%s@host:%u", w->hosts[i].options.server_id, i + 1);
-    }
+    struct membership m = {.index = 1};
     for (unsigned i = 0; i < count; i++)
-        storage_begin_log(&w->hosts[i], &m, 1);
+        add_member(&m, &w->hosts[i], MEMBER_VOTER);
+    if (w->machine_count > w->host_count)
+        add_member(&m, &w->hosts[w->host_count], MEMBER_NON_VOTER);
+    for (unsigned i = 0; i < m.count; i++)
+        storage_begin_log(world_find_id(w, m.members[i].id), &m, 1);
     w->cluster = world_cluster_of(&w->hosts[0]);
     w->cluster->committed = m;
 }
@@ -277,7 +284,7 @@ static void choose_endpoints(struct world *w)
         set_percent = 100;
         wrong_percent = 0;
     }
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+    for (struct host *h = w->hosts; h < w->hosts + w->machine_count; h++) {
         struct endpoint *e = &h->endpoint;
         if (!dice_chance(&w->dice, set_percent))
             continue;
@@ -301,7 +308,7 @@ static void choose_modes(struct world *w)
         gaps = GAPS_CLIENT_SYNCS;
     world_log(w, NULL, "blocks of %" PRIu64 " ms, on L1 of %" PRIu64 " ms with %u confirmations; gaps %d",
               w->block_time_ms, w->l1.block_time_ms, w->l1.confirmations, (int)gaps);
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+    for (struct host *h = w->hosts; h < w->hosts + w->machine_count; h++) {
         h->opnode.follows_source = dice_chance(&w->dice, follow_percent);
         h->opnode.gaps = gaps;
         world_log(w, h, "%s, %s, %s", h->managed ? "managed" : "not managed",
@@ -325,7 +332,7 @@ static void choose_surroundings(struct world *w)
     w->status_ms = w->like->status_l1_trips * TRIP_MS[dice_below(&w->dice, sizeof TRIP_MS / sizeof *TRIP_MS)];
     unsigned percent = MANAGED_PERCENT[dice_below(&w->dice, sizeof MANAGED_PERCENT / sizeof *MANAGED_PERCENT)];
     world_log(w, NULL, "a status takes %" PRIu64 " ms", w->status_ms);
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+    for (struct host *h = w->hosts; h < w->hosts + w->machine_count; h++) {
         h->managed = dice_chance(&w->dice, percent);
         h->opnode.up_at_ms = h->managed ? NEVER : w->now_ms + dice_below(&w->dice, 300);
     }
@@ -343,16 +350,19 @@ static void choose_checks(struct world *w)
     }
 }
 
-void world_init(struct world *w, uint64_t seed, const struct quirks *like, bool is_formed, unsigned hosts_min,
-                bool verbose)
+void world_init(struct world *w, uint64_t seed, const struct world_setup *setup)
 {
     static const uint64_t BLOCK_TIMES_MS[] = {200, 500, 1000, 2000};
-    *w = (struct world){.seed = seed, .like = like, .verbose = verbose, .now_ms = 10000, .playing = "the start"};
+    const struct quirks *like = setup->like;
+    *w = (struct world){.seed = seed, .like = like, .verbose = setup->verbose, .now_ms = 10000, .playing = "the start"};
     stubs_set_world(w);
     dice_init(&w->dice, seed);
     w->network.dice = &w->dice;
     w->host_count = 3 + (unsigned)(dice_chance(&w->dice, 50) ? 0 : dice_below(&w->dice, HOSTS_MAX - 2));
-    w->host_count = (unsigned)later(w->host_count, hosts_min);
+    w->host_count = (unsigned)later(w->host_count, setup->hosts_min);
+    w->machine_count = (unsigned)earlier(w->host_count + setup->has_replica, HOSTS_MAX);
+    w->host_count = w->machine_count - setup->has_replica;
+    w->replica_member.fault_ms = NEVER;
     w->block_time_ms = BLOCK_TIMES_MS[dice_below(&w->dice, 4)];
     if (like == quirks_find("kona") && w->block_time_ms < 1000) /* it knows only whole seconds */
         w->block_time_ms = 1000;
@@ -362,13 +372,15 @@ void world_init(struct world *w, uint64_t seed, const struct quirks *like, bool 
         abort();
     l1_init(w);
     begin_chain(w);
-    for (unsigned i = 0; i < w->host_count; i++)
+    for (unsigned i = 0; i < w->machine_count; i++)
         init_host(w, i);
     choose_surroundings(w);
-    choose_roles(w, is_formed);
+    choose_roles(w, setup->is_formed || setup->has_replica);
     choose_endpoints(w);
     choose_modes(w);
     choose_checks(w);
+    if (setup->has_replica)
+        replica_member_init(&w->hosts[w->host_count]);
     if (dice_chance(&w->dice, 10)) /* one clock is wrong */
         w->hosts[dice_below(&w->dice, w->host_count)].clock_ms = dice_chance(&w->dice, 50) ? 3600000 : -3600000;
 }
@@ -376,7 +388,7 @@ void world_init(struct world *w, uint64_t seed, const struct quirks *like, bool 
 void world_free(struct world *w)
 {
     network_drop_all(&w->network);
-    for (unsigned i = 0; i < w->host_count; i++) {
+    for (unsigned i = 0; i < w->machine_count; i++) {
         supervisor_kill(&w->hosts[i]);
         sim_disk_free(&w->hosts[i].storage.disk);
         if (w->hosts[i].lost_id != 0)
@@ -476,15 +488,15 @@ static uint64_t host_due_ms(const struct host *h)
 
 void world_wake(struct world *w)
 {
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+    for (struct host *h = w->hosts; h < w->hosts + w->machine_count; h++)
         h->due_ms = h->opnode.due_ms = 0;
     w->truth.look_ms = 0;
 }
 
 static uint64_t find_next_event(struct world *w)
 {
-    uint64_t due_ms = earlier(w->l1.next_ms, operator_due_ms(w));
-    for (unsigned i = 0; i < w->host_count; i++) {
+    uint64_t due_ms = earlier(earlier(w->l1.next_ms, operator_due_ms(w)), w->replica_member.fault_ms);
+    for (unsigned i = 0; i < w->machine_count; i++) {
         w->network.frozen_until_ms[i] = w->hosts[i].cons.frozen_until_ms;
         due_ms = earlier(due_ms, w->hosts[i].due_ms);
     }
@@ -503,7 +515,9 @@ void world_step_until(struct world *w, uint64_t end_ms)
     deliver(w);
     if (operator_due_ms(w) <= w->now_ms)
         operator_step(w);
-    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++) {
+    if (w->replica_member.fault_ms <= w->now_ms)
+        replica_member_step(w);
+    for (struct host *h = w->hosts; h < w->hosts + w->machine_count; h++) {
         if (h->due_ms > w->now_ms)
             continue;
         step_host(h);

@@ -28,6 +28,7 @@
 #include "tests/conductor_simulator/liveness.h"
 #include "tests/conductor_simulator/opnode.h"
 #include "tests/conductor_simulator/replica.h"
+#include "tests/conductor_simulator/replica_member.h"
 #include "tests/conductor_simulator/truth.h"
 #include "tests/op_node_simulator/quirks.h"
 #include "tests/raft_simulator/agreement.h"
@@ -300,7 +301,8 @@ struct world {
     uint64_t now_ms, ticks;
     uint64_t waited_ms;         /* in the call that has just returned */
     const struct host *running; /* whose wall clock is told; NULL: the true one */
-    unsigned host_count;
+    unsigned host_count;        /* The hosts that may vote, now or later. */
+    unsigned machine_count;     /* These and the replica member. */
     struct host hosts[HOSTS_MAX];
     struct network network;
     struct cluster *clusters[CLUSTERS_MAX];
@@ -318,6 +320,7 @@ struct world {
     struct truth truth;
     struct world_orders orders;
     struct replica replica;
+    struct replica_member replica_member;
     struct liveness liveness;
     struct rate election_rate, start_rate;
     /* The newest block of which users have seen flashblocks, and how many such blocks were never acknowledged. */
@@ -346,9 +349,14 @@ struct world {
 };
 
 /* ---- world.c ---- */
-/* is_formed: the cluster exists from the start, whatever the seed would choose. */
-void world_init(struct world *w, uint64_t seed, const struct quirks *like, bool is_formed, unsigned hosts_min,
-                bool verbose);
+struct world_setup {
+    const struct quirks *like; /* The kind of all clients. */
+    unsigned hosts_min;
+    bool is_formed;   /* The cluster exists already. Otherwise the seed decides that. */
+    bool has_replica; /* It implies `is_formed`. */
+    bool verbose;
+};
+void world_init(struct world *w, uint64_t seed, const struct world_setup *setup);
 void world_free(struct world *w);
 /* To the next millisecond in which something happens … */
 void world_step(struct world *w);
