@@ -13,6 +13,12 @@ struct driver_view core_view(const struct core *core)
     return (struct driver_view){.term = TERM, .leader_ready = true, .membership = &NO_MEMBERS};
 }
 
+bool core_is_replica(const struct core *core, uint64_t id)
+{
+    (void)core, (void)id;
+    return false;
+}
+
 static void commit_blocks(struct state_machine *machine)
 {
     for (uint64_t number = FIRST; number <= HEAD; number++) {

@@ -1,6 +1,7 @@
 /* What an operator is told of a change of members: only the driver, the peers and the clock are made up. */
 #include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
+#include "consensus/entries/level.h"
 #include "consensus/membership/member_changes.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -28,6 +29,7 @@ static struct {
     peer_probe_fn on_probe;
     uint64_t term, late_ms;
     bool leads;
+    uint64_t replica_id;
     uint32_t silent; /* by place */
     unsigned submitted, answers;
     struct msg_member_result answer;
@@ -53,6 +55,24 @@ int core_check_leader(const struct core *core)
 {
     (void)core;
     return f.leads ? 0 : OC_ENOTLEADER;
+}
+
+bool core_is_replica(const struct core *core, uint64_t id)
+{
+    (void)core;
+    return id == f.replica_id;
+}
+
+unsigned core_level(const struct core *core)
+{
+    (void)core;
+    return LEVEL_HIGHEST;
+}
+
+void core_explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE])
+{
+    (void)core, (void)level;
+    ret_text[0] = '\0';
 }
 
 const struct storage_identity *storage_identity(const struct storage *s)
@@ -346,6 +366,18 @@ static void the_leader_stays_if_a_voter_fails_during_its_block(void **state)
     assert_int_equal(f.node.last_blocks.for_membership.committed_ms, 0);
 }
 
+static void a_server_that_restarts_as_a_replica_is_not_promoted(void **state)
+{
+    (void)state;
+    f.latest.members[2].role = MEMBER_NON_VOTER;
+    ask(MEMBER_ADD_VOTER, "c", false);
+    f.on_probe(&f.node.member_changes, 0, &(struct frame_hello){.raft_id = 3, .name = "c"}, NULL);
+    f.replica_id = 3;
+    run_s(5);
+    assert_int_equal(f.answer.rc, OC_ECONFLICT);
+    assert_int_equal(f.submitted, 0);
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -360,6 +392,7 @@ int main(void)
         T(the_leader_leaves_if_its_block_is_late),
         T(the_relay_stays_open_without_a_quorum_for_the_change),
         T(the_leader_stays_if_a_voter_fails_during_its_block),
+        T(a_server_that_restarts_as_a_replica_is_not_promoted),
         T(a_job_waits_for_the_change_before_it),
         T(a_job_fails_if_the_previous_change_is_not_committed_in_time),
     };

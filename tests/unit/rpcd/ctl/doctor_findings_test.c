@@ -352,9 +352,9 @@ static void each_wait_outside_has_its_step(void **state)
 static const char *compare(const char *a, const char *b, const char *c)
 {
     static char lines[4096];
-    struct doctor_settings members[] = {{"a", a != NULL ? parse(a) : NULL, "unreachable", REASON_NONE},
-                                        {"b", b != NULL ? parse(b) : NULL, "unreachable", REASON_NONE},
-                                        {"c", c != NULL ? parse(c) : NULL, "unreachable", REASON_NONE}};
+    struct doctor_settings members[] = {{.name = "a", .answer = a != NULL ? parse(a) : NULL, .problem = "unreachable"},
+                                        {.name = "b", .answer = b != NULL ? parse(b) : NULL, .problem = "unreachable"},
+                                        {.name = "c", .answer = c != NULL ? parse(c) : NULL, .problem = "unreachable"}};
     report.count = 0;
     lines[0] = '\0';
     doctor_check_settings(&report, members, 3);

@@ -100,6 +100,9 @@ static void every_kind_has_its_sentence(void **state)
          "the chain stalled for about 2 min 5 s after block 7, until it was halted"},
         {FROM(STALL, .subject = "ongoing", .head.number = 7, .duration_us = 4000000),
          "this node has seen no block after 7 for 4.0 s so far"},
+        {FROM(HOLE, .count = 7),
+         "no follower received block 7 by gossip, so nodes without a conductor stall until they "
+         "get it from an execution peer or from L1"},
         {FROM(ORDER, .subject = "news"), "an event that this version does not know (news)"},
         {FROM(HEAD, .subject = "news"), "an event that this version does not know (news)"},
         {{.kind = 1000}, "an event that this version does not know (1000)"},

@@ -42,12 +42,17 @@ static bool make_input(unsigned code, struct decide_input *in)
     return code == 0;
 }
 
+static bool forbids_sequencing(const struct decide_input *in)
+{
+    return in->mode == MODE_HALT || in->mode == MODE_REPLICA;
+}
+
 static bool is_allowed(const struct decide_input *in, enum decide_action action)
 {
     bool leads = in->leadership == LEADERSHIP_HERE && in->mode != MODE_SHUT_DOWN;
     bool commands = in->mode != MODE_MANUAL && in->mode != MODE_SHUT_DOWN && in->may_command;
     bool may_start = leads && commands && in->step == WAIT_NONE && in->start.until_ns <= NOW;
-    if (leads && in->mode == MODE_HALT && action != DECIDE_TRANSFER && action != DECIDE_NOTHING)
+    if (leads && forbids_sequencing(in) && action != DECIDE_TRANSFER && action != DECIDE_NOTHING)
         return action == DECIDE_STOP && commands && in->stop.until_ns <= NOW &&
                (in->step == WAIT_START || (in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN));
     switch (action) {
@@ -89,7 +94,7 @@ static const char *find_broken_rule(const struct decide_input *in, const struct 
         return "a handover that is due comes first";
     if (!leads && is_allowed(in, DECIDE_STOP) && (is_deposed || in->step == WAIT_START) != (out->action == DECIDE_STOP))
         return "a sequencer is stopped when its node is known not to lead";
-    if (leads && (in->must_stop || in->mode == MODE_HALT) && is_allowed(in, DECIDE_STOP) &&
+    if (leads && (in->must_stop || forbids_sequencing(in)) && is_allowed(in, DECIDE_STOP) &&
         out->action != DECIDE_STOP && out->action != DECIDE_TRANSFER)
         return "a sequencer whose blocks do harm is stopped";
     if (out->action != DECIDE_NOTHING)

@@ -82,6 +82,7 @@ static const struct value_case value_cases[] = {
     {"raft.replace-voter-after", "5m", "5", NULL},
     {"raft.bootstrap", "true", "yes", NULL},
     {"raft.witness", "T", "2", NULL},
+    {"raft.replica", "true", "2", NULL},
     {"raft.heartbeat-timeout", "1s", "1", NULL},
     {"raft.lease-timeout", "100ms", "100", NULL},
     {"raft.snapshot-interval", "1m30s", "fast", NULL},
