@@ -30,7 +30,7 @@ def encode(data):
 
 
 class Beacon:
-    def __init__(self, period_s, secret, final_depth=FINAL_DEPTH):
+    def __init__(self, period_s, secret, final_depth=FINAL_DEPTH, more_nodes=()):
         self.depths = 0, min(SAFE_DEPTH, final_depth), final_depth
         self.period_s = period_s
         self.secret = secret
@@ -41,10 +41,10 @@ class Beacon:
         self.lock = threading.Lock()
         self.settled = threading.Event()  # nobody may see half a reorg
         self.settled.set()
-        gates = [(port("l1_gate", n), Gate) for n in (*SEQUENCERS, SOURCE, REPLICA)]
-        for number, handler in [(port("beacon"), Api), *gates]:
+        gates = [(port("l1_gate", n), Gate, n) for n in (*SEQUENCERS, SOURCE, REPLICA, *more_nodes)]
+        for number, handler, n in [(port("beacon"), Api, None), *gates]:
             server = Server(("127.0.0.1", number), handler)
-            server.beacon = self
+            server.beacon, server.node = self, n
             in_background(server.serve_forever, 60)
         in_background(self.keep_building)
 
@@ -129,7 +129,7 @@ class Gate(socketserver.BaseRequestHandler):
     """Passes one connection on to L1's client."""
 
     def handle(self):
-        beacon, n = self.server.beacon, self.server.server_address[1] - port("l1_gate")
+        beacon, n = self.server.beacon, self.server.node
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port("l1"))) as l1:
             other = {l1: self.request, self.request: l1}
             for s in other:

@@ -1,4 +1,5 @@
 """Just enough Ethereum cryptography for throw-away keys. Slow, and not safe for real ones."""
+import functools
 import secrets
 
 PRIME = 2**256 - 2**32 - 977
@@ -47,6 +48,7 @@ def add_points(a, b):
     return x, (slope * (a[0] - x) - a[1]) % PRIME
 
 
+@functools.lru_cache
 def public(key):
     point = BASE
     for bit in bin(key)[3:]:
@@ -70,9 +72,9 @@ def rlp(item):
     return (bytes([tag + len(body)]) if len(body) < 56 else bytes([tag + 55 + len(size)]) + size) + body
 
 
-def sign(key, digest):
-    """Returns the y parity, r and s."""
-    k = secrets.randbits(32) + 2
+def sign(key, digest, k=None):
+    """Returns the y parity, r and s. Reusing k reveals the key, but is a hundred times faster."""
+    k = k or secrets.randbits(32) + 2
     r, y = public(k)
     s = (int.from_bytes(digest, "big") + r * key) * pow(k, -1, ORDER) % ORDER
     return y & 1 ^ (s > ORDER // 2), r, min(s, ORDER - s)

@@ -18,7 +18,8 @@ PORTS = {"l1": 0, "l1_engine": 1, "beacon": 2, "batcher": 3, "proxy": 4, "proxy_
          "builder": 25, "engine": 30, "builder_engine": 35, "el_p2p": 40, "builder_p2p": 45, "node": 50,
          "builder_ws": 55, "node_p2p": 60, "boost_ws": 65, "con": 70, "relay": 75, "raft": 80, "boost": 90,
          "boost_debug": 95, "engine_proxy": 100, "signer": 105, "haproxy": 110, "spare": 120, "moved_go": 125,
-         "own_raft": 130}
+         "own_raft": 130, "con_metrics": 135}
+NODES_PER_RANGE, RANGE_PORTS = 5, 1000  # PORTS has room for five nodes, so each further five get a range of their own
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SIOCSIFFLAGS, SIOCSIFADDR, IFF_UP = 0x8914, 0x8916, 1
 NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
@@ -44,7 +45,7 @@ def add_address(number, address):
 
 
 def port(what, n=0):
-    return FIRST_PORT + PORTS[what] + n
+    return FIRST_PORT + n // NODES_PER_RANGE * RANGE_PORTS + PORTS[what] + n % NODES_PER_RANGE
 
 
 def url(what, n=0, login="", scheme="http"):
@@ -56,16 +57,26 @@ def rpc_path(what, n):
     return f"/{L2_ID}" if (what, n) == ("node", SOURCE) else "/"
 
 
-def call(what, n, method, *params, timeout=2, auth=None):
-    """One JSON-RPC call. Raises one of NO_ANSWER."""
+def post(what, n, request, timeout, auth=None):
     connection = http.client.HTTPConnection("127.0.0.1", port(what, n), timeout=timeout)
     try:
-        connection.request("POST", rpc_path(what, n),
-                           json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}),
+        connection.request("POST", rpc_path(what, n), json.dumps(request),
                            {"Content-Type": "application/json", **({"Authorization": auth} if auth else {})})
-        answer = json.loads(connection.getresponse().read())
+        return json.loads(connection.getresponse().read())
     finally:
         connection.close()
+
+
+def call_each(what, n, method, arguments, timeout=30):
+    """Calls the method once for each argument, in one batch. A call that fails has the result None."""
+    requests = [{"jsonrpc": "2.0", "id": i, "method": method, "params": [argument]}
+                for i, argument in enumerate(arguments)]
+    return [answer.get("result") for answer in sorted(post(what, n, requests, timeout), key=lambda a: a["id"])]
+
+
+def call(what, n, method, *params, timeout=2, auth=None):
+    """One JSON-RPC call. Raises one of NO_ANSWER."""
+    answer = post(what, n, {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}, timeout, auth)
     if "error" in answer:
         raise ValueError(f"{method}: {answer['error']}")
     return answer.get("result")

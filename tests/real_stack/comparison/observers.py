@@ -4,7 +4,7 @@ import time
 
 import keys
 from beacon import in_background
-from network import L2_ID, REPLICA, SEQUENCERS, ask, block
+from network import L2_ID, REPLICA, SEQUENCERS, ask, block, hash_at
 
 REPLICA_POLL_S = 0.1
 LEADER_POLL_S = 0.25
@@ -14,16 +14,18 @@ TRANSACTION_INTERVAL_S = 0.9  # not a divisor of the block time, so that transac
 class ReplicaChain:
     """The canonical chain of the replica's execution client."""
 
-    def __init__(self, genesis):
+    def __init__(self, genesis, n=REPLICA):
+        self.n = n
         self.lock = threading.Lock()
         self.chain = [genesis]
         self.arrivals = []  # for each height from 1: when the replica first reached it
         self.reorgs = []  # for each block that left the chain: when it did
+        self.replaced = []  # the hashes of those blocks
         self.included = {}  # by transaction hash: when it entered the current chain
 
     def follow(self):
         while True:
-            self.update(block("el", REPLICA), lambda hash_: ask("el", REPLICA, "eth_getBlockByHash", hash_, False),
+            self.update(block("el", self.n), lambda hash_: ask("el", self.n, "eth_getBlockByHash", hash_, False),
                         time.time())
             time.sleep(REPLICA_POLL_S)
 
@@ -43,6 +45,7 @@ class ReplicaChain:
         with self.lock:
             for old in self.chain[fork:]:
                 self.reorgs.append(now)
+                self.replaced.append(old["hash"])
                 for hash_ in old["transactions"]:
                     self.included.pop(hash_, None)
             self.chain[fork:] = reversed(branch)
@@ -51,6 +54,12 @@ class ReplicaChain:
 
     def head_age_s(self):
         return time.time() - int(self.chain[-1]["timestamp"], 16)
+
+    def is_current(self, block_time):
+        """Whether the head is a recent block of the sequencers' chain."""
+        top = self.chain[-1]
+        return self.head_age_s() < block_time + 1 and \
+            any(hash_at("el", n, top["number"]) == top["hash"] for n in SEQUENCERS)
 
 
 class Transactions:
