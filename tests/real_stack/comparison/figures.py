@@ -19,6 +19,20 @@ def stall(records, block_time):
     return sum(gap - block_time for record in records for gap in gaps(record) if gap > block_time + JITTER_S)
 
 
+def mean_stall(records, block_time):
+    return stall(records, block_time) / len(records)
+
+
+def stalls_until_repair(record):
+    """Whether the replica got no block in the second half of the fault. The repair then sets the stall."""
+    return not any(record["repair"] / 2 <= t < record["repair"] for t in record["blocks"])
+
+
+def at_role(records):
+    """The same records as the replica in the replica role saw them, or none if the stack had no such replica."""
+    return [record | record["role"] for record in records if "role" in record]
+
+
 def leader_changes(records):
     return sum(len(record["leader_changes"]) for record in records)
 

@@ -10,7 +10,8 @@ L1_DELAY_S = 1.5
 DERIVATION_MAX_S = 120
 
 # inject(stack, leader, step) yields a dictionary of additional results. A shared fault affects all sequencers.
-Kind = collections.namedtuple("Kind", "inject is_shared text")
+# A fault without a repair ends by itself, however long the step lasts.
+Kind = collections.namedtuple("Kind", "inject is_shared text has_repair")
 
 
 def crash(stack, leader, step, parts, offset=0):
@@ -70,11 +71,17 @@ def late_batch(stack, leader, step):
     stack.processes.kill("batcher")
 
 
-def kind(text, function, is_shared=False, **options):
-    return Kind(functools.partial(contextlib.contextmanager(function), **options), is_shared, text)
+def transfer(stack, leader, step):
+    error = stack.transfer()
+    yield {"refusal": error and str(error)}
+
+
+def kind(text, function, is_shared=False, has_repair=True, **options):
+    return Kind(functools.partial(contextlib.contextmanager(function), **options), is_shared, text, has_repair)
 
 
 KINDS = {
+    "transfer": kind("An operator transfers leadership to the next node.", transfer, has_repair=False),
     "crash_node": kind("The leader's op-node is killed.", crash, parts=["node"]),
     "crash_client": kind("The leader's execution client is killed.", crash, parts=["el"]),
     "crash_conductor": kind("The leader's conductor is killed.", crash, parts=["con"]),
@@ -91,8 +98,9 @@ KINDS = {
     "heavy_blocks": kind("Every tenth block takes --delay longer.", delay_blocks, True, every=10, nodes=SEQUENCERS),
     "slow_blocks": kind("Every block takes --delay longer.", delay_blocks, True, nodes=SEQUENCERS),
     "slow_l1": kind(f"Each L1 request of a sequencer takes {L1_DELAY_S} s longer.", slow_l1, True),
-    "late_batch": kind("op-batcher starts and submits all unsafe blocks at once.", late_batch, True),
+    "late_batch": kind("op-batcher starts and submits all unsafe blocks at once.", late_batch, True, False),
     "all_signers": kind("All signers return errors.", break_signers, True, fault="error", nodes=SEQUENCERS),
 }
-SINGLE_NODE = [name for name in KINDS if not KINDS[name].is_shared]
+# A planned transfer is not a fault, so it does not count towards the budget for single-node faults.
+SINGLE_NODE = [name for name in KINDS if not KINDS[name].is_shared and name != "transfer"]
 SHARED = [name for name in KINDS if KINDS[name].is_shared]

@@ -27,18 +27,24 @@ def common(ours):
     """No run reorgs L1 or loses data, so every unsafe reorg is a failure."""
     yield at_most("reorged blocks", figures.reorged(ours), 0)
     yield at_most("faults without recovery", figures.unrecovered(ours), 0)
+    if at_role := figures.at_role(ours):
+        yield at_most("reorged blocks in the replica role", figures.reorged(at_role), 0)
+    if transfers := figures.of_kinds(ours, "transfer"):
+        yield at_most("refused transfers", sum(bool(record["refusal"]) for record in transfers), 0)
     for record in figures.of_kinds(ours, "late_batch"):
         yield record["derived"], f"the late batch of {record['backlog']} blocks is derived"
 
 
 def sequence(block_time, ours, go):
-    our_stall, go_stall = (figures.stall(figures.of_kinds(side, *SINGLE_NODE), block_time) for side in (ours, go))
-    yield at_most("total stall in single-node faults (s)", our_stall, STALL_SHARE * go_stall)
+    mine, theirs = figures.of_kinds(ours, *SINGLE_NODE), figures.of_kinds(go, *SINGLE_NODE)
+    if mine:
+        yield at_most("stall per single-node fault (s)", figures.mean_stall(mine, block_time),
+                      STALL_SHARE * figures.mean_stall(theirs, block_time))
     for kind in KINDS:
         mine, theirs = figures.of_kinds(ours, kind), figures.of_kinds(go, kind)
         if mine:
-            yield at_most(f"{kind}: stall (s)", figures.stall(mine, block_time),
-                          figures.stall(theirs, block_time) + len(mine) * failover_cost_s(block_time))
+            yield at_most(f"{kind}: stall per fault (s)", figures.mean_stall(mine, block_time),
+                          figures.mean_stall(theirs, block_time) + failover_cost_s(block_time))
             yield at_most(f"{kind}: leader changes", figures.leader_changes(mine),
                           figures.leader_changes(theirs) + len(mine))
 

@@ -5,25 +5,35 @@ import time
 from beacon import in_background
 from comparison.kinds import KINDS
 from comparison.observers import Leaders, ReplicaChain, Transactions
-from network import REPLICA, SEQUENCERS, block, hash_at, head, need, until
+from network import REPLICA, block, head, need, until
 from node_log import NodeLog
+from replica_nodes import NODES
 
 STABLE_S = 2
 SLOW_COMMIT_S = 1  # beyond the block time
 
 
+def follow(n):
+    replica = ReplicaChain(need("the replica", lambda: block("el", n, 0)), n)
+    in_background(replica.follow)
+    return replica
+
+
+def relative(times, begin, end):
+    return [round(t - begin, 2) for t in times if begin <= t <= end]
+
+
 class Measurement:
     def __init__(self, stack):
         self.stack = stack
-        self.replica = ReplicaChain(need("the replica", lambda: block("el", REPLICA, 0)))
-        in_background(self.replica.follow)
+        self.replica = follow(REPLICA)
+        self.role = follow(NODES["role_alone"]) if NODES["role_alone"] in stack.nodes else None
         self.transactions = Transactions()
         self.leaders = Leaders(stack)
 
     def replica_follows(self):
-        top = self.replica.chain[-1]
-        return self.replica.head_age_s() < self.stack.settings.block_time + 1 and \
-            any(hash_at("el", n, top["number"]) == top["hash"] for n in SEQUENCERS)
+        return all(replica.is_current(self.stack.settings.block_time) for replica in (self.replica, self.role)
+                   if replica)
 
     def is_stable(self):
         """Whether all nodes are healthy and up to date, and remain so for STABLE_S."""
@@ -72,18 +82,19 @@ class Measurement:
         return record | self.observations(begin, time.time(), gossip)
 
     def observations(self, begin, end, gossip):
-        def relative(times):
-            return [round(t - begin, 2) for t in times if begin <= t <= end]
-
-        with self.replica.lock:
-            return {
-                "end": round(end - begin, 2),
-                "previous_block": round(max(t for t in self.replica.arrivals if t < begin) - begin, 2),
-                "blocks": relative(self.replica.arrivals),
-                "published": relative(gossip.times("received")),
-                "reorged": len(relative(self.replica.reorgs)),
+        return {"end": round(end - begin, 2),
+                "published": relative(gossip.times("received"), begin, end),
                 "leader_changes": [[round(t - begin, 2), n] for t, n in self.leaders.changes if t >= begin],
+                **self.seen_at(self.replica, begin, end),
+                **({"role": self.seen_at(self.role, begin, end)} if self.role else {})}
+
+    def seen_at(self, replica, begin, end):
+        with replica.lock:
+            return {
+                "previous_block": round(max(t for t in replica.arrivals if t < begin) - begin, 2),
+                "blocks": relative(replica.arrivals, begin, end),
+                "reorged": len(relative(replica.reorgs, begin, end)),
                 # A transaction that is still pending counts with its wait so far.
-                "inclusion": [round(self.replica.included.get(hash_, end) - t, 2)
+                "inclusion": [round(replica.included.get(hash_, end) - t, 2)
                               for t, hash_, _ in self.transactions.sent if begin <= t <= end],
             }

@@ -2,7 +2,9 @@
 import dataclasses
 import json
 
-CONDUCTOR_SETTINGS = ("conductor", "con_flags", "managed", "l1_rpc", "engine_rpc")
+from settings import Settings
+
+CONDUCTOR_SETTINGS = ("conductor", "con_flags", "managed", "l1_rpc", "engine_rpc", "more_replicas")
 
 
 def save(path, results):
@@ -26,8 +28,10 @@ def append(path, record):
     save(path, results)
 
 
-def differences(a, b):
+def differences(a, b, intended=()):
     """Names what makes two sides incomparable. One sequence may be a prefix of the other."""
-    pairs = [(a["settings"], b["settings"]), *zip(a["steps"], b["steps"])]
+    # Results that lack a setting were saved before it existed, when every stack had its default.
+    defaults = dataclasses.asdict(Settings())
+    pairs = [(defaults | a["settings"], defaults | b["settings"]), *zip(a["steps"], b["steps"])]
     return sorted({name for x, y in pairs for name in x.keys() & y.keys()
-                   if x[name] != y[name] and name not in CONDUCTOR_SETTINGS})
+                   if x[name] != y[name] and name not in (*CONDUCTOR_SETTINGS, *intended)})

@@ -7,13 +7,17 @@ from comparison import limits
 from comparison.kinds import KINDS
 from settings import Settings
 
-SIDES = ("ours", "go", "no_failover")
+SIDES = ("ours", "go", "go_tuned", "no_failover")
 # op-node is unmanaged, so that a fault affects the same processes for the same time with either conductor.
 STACK = {"replica": 1, "signer": 1, "engine_proxy": 1, "managed": 0, "batcher": 0, "channel": 1, "l1_period": 12,
          "l1_poll": "4s"}
-UNSAFE_INTERVAL_BLOCKS = 5
+DEFAULT_REPLICA = {"replica_sync": "consensus-layer"}
+UNSAFE_INTERVAL_BLOCKS = 5  # as in the example of Optimism's setup guide
+TUNED_INTERVAL_BLOCKS = 3  # the guide recommends two to three
 # Without this flag, two unhealthy Go conductors can pass leadership back and forth and never try the third.
 GO_FLAGS = "--raft.round-robin-leader-transfer"
+TUNED_TIMERS = "--raft.heartbeat-timeout=300ms --raft.lease-timeout=300ms"
+GO_SIDES = {"go": GO_FLAGS, "go_tuned": f"{GO_FLAGS} {TUNED_TIMERS}"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -37,6 +41,8 @@ class Run:
     patience_s: int = 120  # a restarted op-node first walks back through all unsafe blocks
     step: dict = dataclasses.field(default_factory=dict)
     stack: dict = dataclasses.field(default_factory=dict)
+    tuned: tuple = ()  # the sides with the shorter unsafe interval
+    unjudged: tuple = ()  # the sides that no limit depends on
 
     def steps(self, seed, **overrides):
         """Shuffled rounds of all kinds. With the same seed, a shorter sequence is a prefix of a longer one."""
@@ -48,8 +54,11 @@ class Run:
 
     def settings(self, side, overrides):
         chosen = STACK | self.stack | overrides
-        chosen.setdefault("unsafe_interval", UNSAFE_INTERVAL_BLOCKS * Settings(**chosen).block_time)
-        return Settings(**(chosen | ({"conductor": "go", "con_flags": GO_FLAGS} if side == "go" else {})))
+        blocks = TUNED_INTERVAL_BLOCKS if side in self.tuned else UNSAFE_INTERVAL_BLOCKS
+        chosen.setdefault("unsafe_interval", blocks * Settings(**chosen).block_time)
+        if side in GO_SIDES:
+            chosen |= {"conductor": "go", "con_flags": GO_SIDES[side], "more_replicas": ""}
+        return Settings(**chosen)
 
 
 def slowdown(kind, stack=None, **step):
@@ -69,14 +78,16 @@ def each_once(prefix, check):
 
 RUNS = {
     # No conductor can publish a block without a signer, so all_signers would compare nothing.
-    "sequence": Run("Crashes, hangs, gray failures and shared slowdowns occur in a seeded order.",
-                    [kind for kind in KINDS if kind != "all_signers"], limits.sequence, ("ours", "go"), faults=50),
+    "sequence": Run("Transfers, crashes, hangs, gray failures and shared slowdowns occur in a seeded order.",
+                    [kind for kind in KINDS if kind != "all_signers"], limits.sequence, ("ours", "go", "go_tuned"),
+                    faults=50, stack=DEFAULT_REPLICA | {"more_replicas": "role_alone"}, tuned=("ours", "go_tuned"),
+                    unjudged=("go_tuned",)),
     "crashes": each_once("crash", limits.crashes),
     "hangs": each_once("hang", limits.hangs),
     "heavy": Run("Every tenth block takes 3 s longer.", ["heavy_blocks"], limits.heavy, ("ours", "go"),
-                 step={"seconds": 600}),
+                 step={"seconds": 600}, stack=DEFAULT_REPLICA),
     "heavy_2s": Run("With 2 s blocks, every tenth takes 5 s longer.", ["heavy_blocks"], limits.heavy, ("ours", "go"),
-                    step={"seconds": 600, "delay_s": 5}, stack={"block_time": 2}),
+                    step={"seconds": 600, "delay_s": 5}, stack=DEFAULT_REPLICA | {"block_time": 2}),
     "heavy_blocks": slowdown("heavy_blocks"),
     "slow_blocks": slowdown("slow_blocks"),
     # With 12 s between L1 blocks, the sequencer would catch up after each one, which hides lost time.

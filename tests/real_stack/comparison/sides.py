@@ -81,9 +81,11 @@ class Side:
         for index in range(self.played(), len(self.steps)):
             record = measurement.play(self.steps[index], self.patience_s)
             results.append(self.path, record)
+            at_role = "".join(f"role_stall={figures.stall([seen], self.settings.block_time):.1f} "
+                              for seen in figures.at_role([record]))
             print(f"{time.strftime('%T')} {self.path.stem} {index + 1}/{len(self.steps)} {record['kind']} "
                   f"({record['end']:.0f} s): leader=seq-{record['leader']} "
-                  f"stall={figures.stall([record], self.settings.block_time):.1f} "
+                  f"stall={figures.stall([record], self.settings.block_time):.1f} {at_role}"
                   f"gap={figures.longest_gap([record]):.1f} changes={figures.leader_changes([record])} "
                   f"reorged={record['reorged']} recovered={record['recovered']} load={record['load']}")
             if not record["recovered"]:
