@@ -28,7 +28,7 @@ void holes_on_unobserved(struct holes *h, uint64_t number)
 
 void holes_on_replay(struct holes *h, uint64_t first, uint64_t last, bool is_conclusive)
 {
-    if (first - 1 > h->unsure) {
+    if (first > h->unsure) {
         holes_on_head(h, first - 1);
         if (is_conclusive)
             h->report.missed = first;
@@ -40,11 +40,12 @@ void holes_on_replay(struct holes *h, uint64_t first, uint64_t last, bool is_con
     else if (h->report.last_received >= first)
         h->report.first_received = h->report.last_received = 0;
     holes_on_unobserved(h, last);
+    h->unsure = max_u64(h->unsure, last + 1); /* If the next block is missed too, it belongs to the same hole. */
 }
 
 void holes_on_rewind(struct holes *h, uint64_t number)
 {
-    *h = (struct holes){.report.judged = number, .unsure = number};
+    *h = (struct holes){.report.judged = number, .unsure = number + 1};
 }
 
 static bool has_received(const struct hole_report *r, uint64_t number)

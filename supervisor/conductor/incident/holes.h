@@ -19,7 +19,7 @@ struct holes {
     /* The blocks up to this one are accounted for: they were received, replayed or built here, or they were committed
      * while op-node did not answer. It is 0 until op-node has shown a head. */
     uint64_t seen;
-    uint64_t unsure; /* Gossip may not have worked at this block, so a replay of the next one begins no hole. */
+    uint64_t unsure;              /* A replay that begins at or below this block shows no new hole. */
     uint64_t suspect, suspect_ns; /* The block that this node will judge next, or 0, and when it was first reported. */
 };
 

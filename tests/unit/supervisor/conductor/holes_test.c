@@ -106,6 +106,16 @@ static void a_slow_or_restarted_op_node_shows_no_hole(void **state)
     assert_int_equal(judge(&leader, &slow, &restarted), 0);
 }
 
+/* During a halt, the head becomes safe, or op-node restarts. */
+static void a_hole_can_follow_unobserved_blocks(void **state)
+{
+    struct holes leader = {0}, a = following_up_to(99), nobody = {0};
+    (void)state;
+    holes_on_unobserved(&a, 99);
+    holes_on_replay(&a, 100, 103, true);
+    assert_int_equal(judge(&leader, &a, &nobody), 100);
+}
+
 static void a_new_leader_counts_only_what_its_predecessor_has_not(void **state)
 {
     struct holes first = {0}, second = {0}, third = {0}, a = following_up_to(99), nobody = {0};
@@ -141,6 +151,7 @@ int main(void)
         cmocka_unit_test(the_builder_of_a_block_has_not_received_it),
         cmocka_unit_test(a_jump_over_a_replayed_block_is_no_gossip),
         cmocka_unit_test(a_slow_or_restarted_op_node_shows_no_hole),
+        cmocka_unit_test(a_hole_can_follow_unobserved_blocks),
         cmocka_unit_test(a_new_leader_counts_only_what_its_predecessor_has_not),
         cmocka_unit_test(a_height_can_be_a_hole_again_after_a_rewind),
     };
