@@ -134,6 +134,8 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--raft.replica -- op-node --sequencer.enabled", "", OPTIONS_CONFIG_ERROR, {"--sequencer.enabled"}},
     {REQUIRED "--raft.replica -- op-node", "OP_NODE_P2P_SEQUENCER_KEY=1", OPTIONS_CONFIG_ERROR, {"sign blocks"}},
     {REQUIRED "--raft.replica -- op-node --signer.endpoint=x", "", OPTIONS_CONFIG_ERROR, {"--signer.endpoint"}},
+    {REQUIRED "--raft.replica -- kona-node --mode Sequencer", "", OPTIONS_CONFIG_ERROR, {"--mode=Sequencer"}},
+    {REQUIRED "--raft.replica -- kona-node --p2p.sequencer.key.path=k", "", OPTIONS_CONFIG_ERROR, {"sign blocks"}},
     {REQUIRED "--raft.witness -- b", "", OPTIONS_CONFIG_ERROR, {"--raft.witness"}},
     {REQUIRED "-- op-node --sequencer.stopped=false", "", OPTIONS_CONFIG_ERROR, {"--sequencer.stopped=false"}},
     {REQUIRED "-- op-node --conductor.enabled=false", "", OPTIONS_CONFIG_ERROR, {"--conductor.enabled=false"}},
