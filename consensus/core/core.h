@@ -71,7 +71,8 @@ bool core_has_blocks(const struct core *core);
 unsigned core_level(const struct core *core);
 /* Writes which member keeps the cluster below feature level `level`, and what to do about it. */
 void core_explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE]);
-/* Returns whether a member runs with --raft.replica, as it has announced, or else as the orders remember. */
+/* Returns whether a member has announced --raft.replica, or the orders list it as a replica. Only a voter can give that
+ * role up. A non-voter keeps it until its removal, so that a flag which was lost cannot lead to its promotion. */
 bool core_is_replica(const struct core *core, uint64_t id);
 /* Returns the newest orders in the log, committed or not. If they are not applied yet, the result points to
  * ret_scratch. */

@@ -65,8 +65,11 @@ void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER
 bool core_is_replica(const struct core *core, uint64_t id)
 {
     char name[SERVER_ID_SIZE];
-    if (peers_announced_level(core->peers, id) != 0)
-        return peers_announced_replica(core->peers, id);
+    const struct member *m = identity_find_id(core_membership(core), id);
+    if (peers_announced_replica(core->peers, id))
+        return true;
+    if (m == NULL || (m->role == MEMBER_VOTER && peers_announced_level(core->peers, id) != 0))
+        return false;
     core_server_name(core, id, name);
     return orders_list_replica(state_orders(core->state), name);
 }

@@ -26,7 +26,8 @@
 static int refuse_vote(struct member_changes *changes)
 {
     return change_job_fail(changes, OC_ECONFLICT,
-                           "%.100s is a replica, which never gets a vote: add it with conductorctl add-nonvoter",
+                           "%.100s is a replica, which never gets a vote: add it with conductorctl add-nonvoter. To "
+                           "change its role, remove it first, and restart it without --raft.replica",
                            changes->jobs[0].op.id);
 }
 
@@ -88,6 +89,9 @@ static int probe(struct core *core, struct member_changes *changes)
     struct member_job *job = changes->jobs;
     uint64_t now = clock_mono_ns();
     uint64_t left_ms = saturating_sub(job->op.deadline_mono_ns, now) / 1000000;
+    const struct member *known = identity_find_name(core_membership(core), job->op.id);
+    if (job->op.verb == MEMBER_ADD_VOTER && known != NULL && core_is_replica(core, known->id))
+        return refuse_vote(changes);
     if (changes->probe != NULL)
         return 0;
     changes->probe_core = core;
