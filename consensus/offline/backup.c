@@ -283,7 +283,8 @@ int backup_restore(const char *from, const char *dir, bool is_dry_run)
     else if (code == EXIT_DONE)
         printf("%s is restored. The server may have voted since the backup, so it must rejoin as a new member.\n"
                "If its cluster still has a quorum, start the server. The leader adds it again; with "
-               "--raft.auto-rejoin=false, run conductorctl add-voter on the leader.\n"
+               "--raft.auto-rejoin=false, run conductorctl add-voter on the leader, or add-nonvoter for a standby or "
+               "replica.\n"
                "If the whole cluster is lost, run conductorctl force-new-cluster %s. The log then lacks the blocks "
                "committed after the backup.\n",
                c.to, c.to);

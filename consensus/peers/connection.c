@@ -75,8 +75,8 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
         return false;
     }
     if (m == NULL && was_removed(p, h)) {
-        snprintf(text, text_size, "server %s was removed from the cluster: add it again (conductorctl add-voter)",
-                 h->name);
+        snprintf(text, text_size, "server %s was removed from the cluster: add it again (conductorctl %s)", h->name,
+                 (h->features & FEATURE_REPLICA) != 0 ? "add-nonvoter" : "add-voter");
         return false;
     }
     return true;

@@ -5,6 +5,10 @@
 #define ADD_IT "run conductorctl add-voter NAME ADDRESS on any member"
 
 static const char *const fixes[REASON_COUNT] = {
+    [REASON_NONE] =
+        "to add it to a cluster, " ADD_IT
+        ". For a new cluster, start one node with --raft.bootstrap, and run conductorctl bootstrap there. A former "
+        "member forms a new cluster only after the file NAME.joined beside its storage directory is deleted",
     [REASON_STORAGE_LOST] = "if its cluster is still running, wait until the leader adds it, or " ADD_IT
                             ". If a member still has its log but no quorum, " QUORUM_LOSS
                             ". Only if no member has a log any more, delete that file on every node and restart the "
@@ -39,18 +43,23 @@ static const char *const fixes[REASON_COUNT] = {
         "there, " ADD_IT ". If mTLS fails, run conductorctl invite. If they have no leader, " QUORUM_LOSS,
 };
 
+static const char *choose_fix(const struct conductor_status *s)
+{
+    const enum reason_code reason = s->non_member_reason;
+    const bool needs_adding =
+        reason != REASON_CLUSTER_LOST && reason != REASON_INCOMPATIBLE_RELEASE && reason != REASON_OTHER_CLUSTER;
+    if (s->is_replica && needs_adding)
+        return "to add this replica, run conductorctl add-nonvoter NAME ADDRESS on any member. If mTLS fails, run "
+               "conductorctl invite";
+    return fixes[reason] != NULL ? fixes[reason] : fixes[REASON_OTHER];
+}
+
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s)
 {
-    const char *fix = fixes[s->non_member_reason];
     if (s->non_member_reason != REASON_NONE)
-        doctor_add(r, DOCTOR_ERROR, FINDING_NOT_A_MEMBER, fix != NULL ? fix : fixes[REASON_OTHER],
-                   "this node is not a member: %s", s->non_member_text);
+        doctor_add(r, DOCTOR_ERROR, FINDING_NOT_A_MEMBER, choose_fix(s), "this node is not a member: %s",
+                   s->non_member_text);
     else if (s->voters == 0)
-        doctor_add(
-            r, DOCTOR_ERROR, FINDING_NO_CLUSTER,
-            "to add it to a cluster, " ADD_IT
-            ". For a new cluster, start one node with --raft.bootstrap, and run conductorctl bootstrap there. A former "
-            "member forms a new cluster only after the file NAME.joined beside its storage directory is deleted",
-            "this node is not in a cluster yet");
+        doctor_add(r, DOCTOR_ERROR, FINDING_NO_CLUSTER, choose_fix(s), "this node is not in a cluster yet");
     return s->non_member_reason == REASON_NONE && s->voters > 0;
 }

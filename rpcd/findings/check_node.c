@@ -189,7 +189,8 @@ static void check_operator_mode(struct doctor_report *r, const struct conductor_
 {
     if (s->is_stopped)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_STOPPED, "restart op-conductor",
-                   "this conductor was stopped by an operator: it still votes, but does not sequence");
+                   "this conductor was stopped by an operator: it %s",
+                   s->is_replica ? "gives op-node no missing blocks" : "still votes, but does not sequence");
     else if (s->is_paused && s->halt.kind != HALT_PAUSED && s->non_member_reason == REASON_NONE &&
              s->readiness != READY_SPLIT_BRAIN && !expected_other_conductor(s))
         doctor_add(r, DOCTOR_WARNING, FINDING_PAUSED, "to end the pause, run conductorctl unpause",

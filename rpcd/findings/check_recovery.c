@@ -41,8 +41,8 @@ static const char *explain_stuck(const struct status_recovery *recovery)
         return "wait, and do not rewind: the payloads are retained. If the head does not move, check that the "
                "conductors are not paused and have the same --raft.keep-bytes, and read op-node's log. See " PROCEDURE;
     if (recovery->from_member == NODE_YES)
-        return "do not rewind: a non-voter has the blocks. Promote it with conductorctl add-voter NAME, or sync a "
-               "voter's execution client from it";
+        return "do not rewind: a non-voter has the blocks. Sync a voter's execution client from it, or if it is a "
+               "standby, promote it with conductorctl add-voter NAME";
     if (recovery->from_member == NODE_NO)
         return "check on a replica whether these blocks were safe: below feature level 5, a restart forgets that. "
                "See " PROCEDURE;

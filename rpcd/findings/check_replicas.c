@@ -3,6 +3,7 @@
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_words.h"
+#include "shared/proto/orders.h"
 
 #include <stdio.h>
 
@@ -32,6 +33,12 @@ void doctor_check_replicas(struct doctor_report *r, const struct conductor_statu
         char fix[DOCTOR_FIX_SIZE];
         if (member_is_other_replica(m))
             check_following(r, s, m);
+        /* A leader of an earlier release adds a replica without complaint. */
+        if (m->is_replica && s->level != 0 && s->level < REPLICA_LEVEL)
+            doctor_add(r, DOCTOR_WARNING, FINDING_REPLICA_LEVEL,
+                       "upgrade every member to 0.5.0 or later, and remove any --raft.max-level",
+                       "the cluster's feature level is below %d, so a leader may take replica %s for a standby",
+                       REPLICA_LEVEL, m->id);
         if (!m->is_replica || !m->is_voter)
             continue;
         snprintf(fix, sizeof fix, "run conductorctl demote %.128s, and add a voter in its place if you need one",

@@ -75,7 +75,8 @@ bool stale_view_check(struct doctor_report *r, const struct conductor_status *s)
         snprintf(fix, sizeof fix,
                  "run conductorctl doctor on another member before you act on any of them. Check this node's network "
                  "and firewall: the members must reach its consensus port at %.200s, and it theirs. If its address has "
-                 "changed, run conductorctl add-voter NAME ADDRESS on another member, or add-nonvoter for a standby",
+                 "changed, run conductorctl add-voter NAME ADDRESS on another member, or add-nonvoter for a standby or "
+                 "replica",
                  s->self->addr);
     doctor_add(r, DOCTOR_ERROR, FINDING_STALE_VIEW, fix,
                "this node's view of the cluster is stale: %s. The chain may be running without it", cause);

@@ -227,7 +227,7 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         snprintf(ret, size, "%s%s%s", r->subject, COLON(health_text_shorten(r->text)));
         return;
     case RECORDED_READY:
-        snprintf(ret, size, "%s%s", r->code == READY_OK ? "" : "not ready: ", r->text);
+        snprintf(ret, size, "%s%s", r->code == READY_OK || r->code == READY_REPLICA ? "" : "not ready: ", r->text);
         return;
     case RECORDED_REPAIR:
         snprintf(ret, size, "%s %s", r->subject, r->text);

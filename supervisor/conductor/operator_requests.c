@@ -299,7 +299,9 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
     case ADMIN_RESUME:
         if (!f->controls.stopped)
             return queue_resume(c, request_id);
-        snprintf(ret_text, TEXT_SIZE, "this conductor was stopped: restart its service to let it sequence again");
+        snprintf(ret_text, TEXT_SIZE, "%s",
+                 f->opts->raft_replica ? "this replica was stopped: restart its service to let it replay blocks again"
+                                       : "this conductor was stopped: restart its service to let it sequence again");
         return OC_ESHUTDOWN;
     case ADMIN_STOP:
         if (f->controls.stopped)
@@ -309,6 +311,10 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
         end_resumes(c, "the conductor was stopped while this request waited");
         return transfer_before_stopping(c, a->verb, request_id);
     case ADMIN_OVERRIDE:
+        if (f->opts->raft_replica && a->flag != 0) {
+            snprintf(ret_text, TEXT_SIZE, "this conductor is a replica, which never acts as the leader");
+            return -ENOTSUP;
+        }
         f->controls.overridden = a->flag != 0;
         LOG_INFO("leader override changed", LOG_S("server", f->opts->server_id), LOG_B("override", a->flag != 0));
         return 0;

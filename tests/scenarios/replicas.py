@@ -13,8 +13,10 @@ NO_SYNC = ["--sim=no_sync=1"]
 
 
 class ReplicaNode(cl.Node):
+    role = ("--raft.replica",)
+
     def command(self, bootstrap=False, extra=(), sim_extra=()):
-        return super().command(bootstrap, ["--raft.replica", *extra], sim_extra)
+        return super().command(bootstrap, [*self.role, *extra], sim_extra)
 
 
 def with_replica(**options):
@@ -24,6 +26,7 @@ def with_replica(**options):
 def join(s, replica, through):
     s.start(replica)
     replica.wait_consensus()
+    assert "conductorctl add-nonvoter" in " ".join(replica.ctl("doctor", code=4).split())
     through.ctl("add-nonvoter", replica.name, replica.consensus_addr)
 
 
@@ -101,7 +104,15 @@ def a_replica_never_gets_a_vote(s):
     assert "is a replica, which never gets a vote" in lead.ctl("add-voter", replica.name, code=1)
     assert "is a replica" in lead.ctl("transfer", replica.name, code=1)
     assert "is a replica" in s.transfer(lead, replica)
+    assert "is a replica" in replica.ctl("override", "true", "--yes", code=1)
 
+    # It keeps the role if its flag is lost.
+    cl.wait_for(lambda: (lead.raft_dir / lead.name / "identity").read_bytes()[8] == 7, 10, "the role to be stored")
+    replica.stop()
+    assert "is a replica, which never gets a vote" in lead.ctl("add-voter", replica.name, code=1)
+    replica.role = ()
+    s.start(replica)
+    s.wait_seen(replica, "ready")
     s.others(lead, replica)[0].kill_tree()
     time.sleep(5)
     assert replica.name not in voters(lead.status()) and len(voters(lead.status())) == 3
@@ -113,6 +124,8 @@ def a_dead_replica_is_only_a_warning(s):
     """The voters still know its role after they have all restarted without it."""
     lead, replica = begin(s)
     cl.wait_for(lambda: (lead.raft_dir / lead.name / "identity").read_bytes()[8] == 7, 10, "the role to be stored")
+    replica.ctl("stop", "--yes")
+    assert f"warning: replica {replica.name}" in lead.ctl("unpause", "--all")
     replica.kill_tree()
     s.c.stop()
     for n in s.others(replica):
@@ -233,3 +246,47 @@ def resume_warns_of_the_hole_after_a_long_halt(s):
         s.wait_moving(3)
     s.wait_caught_up(replica)
     assert "op_conductor_replica 1" in fetch(port, "/metrics").splitlines()
+
+
+@scenario(**with_replica(block_time_ms=500))
+def the_hole_after_a_halt_is_recorded_although_the_head_became_safe(s):
+    lead, replica = begin(s)
+    s.switch_all(safe_after_blocks=1)
+    s.wait_moving(3)
+    lead.ctl("halt", "--yes")
+    last = s.el_head(lead)
+    cl.wait_for(lambda: all(n.node_call("optimism_syncStatus")["safe_l2"]["number"] == last for n in s.c.nodes), 15,
+                "the head to become safe")
+    time.sleep(2)
+    s.switch_all(safe_after_blocks=1000)
+    before = holes(s)
+    s.switch(lead, gossip_drop_out=100)
+    lead.ctl("resume")
+    cl.wait_for(lambda: s.el_head(replica) > last, 10, "the replica to pass the hole")
+    cl.wait_for(lambda: holes(s) == [*before, last + 1], 15, "the event")
+
+
+@pytest.mark.nightly
+@scenario(**with_replica())
+def a_new_cluster_is_forced_from_a_replica(s):
+    """The only surviving voter lacks the newest blocks. This follows docs/emergencies.md#permanent-quorum-loss."""
+    lead, replica = begin(s)
+    survivor, other = s.others(lead, replica)
+    survivor.kill_tree()
+    s.wait_moving(5)
+    s.wait_caught_up(replica)
+    lead.kill_tree()
+    other.kill_tree()
+    newest = replica.node_call("optimism_syncStatus")["unsafe_l2"]
+    replica.stop()
+    replica.ctl("force-new-cluster", str(replica.raft_dir / replica.name), "--yes")
+    (survivor.raft_dir / survivor.name).rename(survivor.raft_dir / "old")
+    for n in (replica, survivor):
+        s.start(n)
+        n.wait_consensus()
+    replica.ctl("add-voter", survivor.name, survivor.consensus_addr)
+    replica.ctl("unpause", "--all")
+    survivor.ctl("wait-ready", "--leading", "--timeout", "50")
+    survivor.ctl("demote", replica.name, "--yes")
+    cl.wait_for(lambda: s.el_head(replica) > newest["number"] + 3, 15, "the replica to follow the new cluster")
+    assert newest["hash"] in [e["hash"] for e in s.events(survivor, "adopted")]

@@ -152,13 +152,13 @@ static bool is_sequencer_state_unknown(const struct ctl_request *req, const char
     }
 }
 
-/* Prints a warning for each unreachable member, and returns their number. */
+/* Prints a warning for each unreachable member that could sequence, and returns their number. */
 static unsigned print_unreachable_members(const struct ctl_request *req, const struct conductor_status *status)
 {
     unsigned count = 0;
     FOR_EACH_MEMBER (member, status) {
         char why[PREFLIGHT_WHY_SIZE];
-        if (preflight_target(status, member->id, false, why))
+        if (member->is_replica || preflight_target(status, member->id, false, why))
             continue;
         cluster_print_line(req, "not seen: %s. Stop its op-node, if that still sequences", why);
         count++;

@@ -70,9 +70,8 @@ int survey_explain(const struct survey *s, const char *command)
         const struct call *call = &s->calls[i];
         if (call->failure == CALL_SUCCEEDED)
             continue;
-        /* A replica that is down must not fail a script that maintains the sequencers. */
-        const bool is_warning =
-            call->failure != CALL_REFUSED && member_is_other_replica(member_find(s->status, s->names[i]));
+        /* A replica that is down or stopped must not fail a script that maintains the sequencers. */
+        const bool is_warning = member_is_other_replica(member_find(s->status, s->names[i]));
         fprintf(stderr, "conductorctl: %s%s: %s%s\n", is_warning ? "warning: replica " : "", s->names[i],
                 call->failure == CALL_REFUSED ? "" : "not reached: ", call->problem);
         missed++;
