@@ -443,6 +443,8 @@ def describe_replicas(job: Job) -> None:
     for host in (host for host in job.replicas if not host.ssh_error):
         if host.reason == "replica":
             say(f"{host.name}: {host.status['version']}, replica")
+        elif not host.runs_as_replica:
+            say(f"warning: {host.name}: is not a replica yet")
         else:
             say(f"warning: {host.name}: this replica does not follow the chain: {host.reason}")
         if host.name in members:

@@ -38,7 +38,8 @@ def by_flags(c, operator, reader, vm):
     values = {"replica-1": vm.name, "10.0.0.4": vm.address}
     shutil.copytree(operator.home / "keys", vm.root / "root/keys")
     vm.shell(f"/home/admin/bin/conductorctl pki issue {vm.name} keys")
-    script = f"PATH=/home/admin/bin:$PATH; {c.node_command(vm)} & {fill(start[0], values)}"
+    # Unlike op-node, the simulator sequences by default.
+    script = f"PATH=/home/admin/bin:$PATH; {c.node_command(vm)} --sequencer.stopped & {fill(start[0], values)}"
     vm.call("systemd-run", "--unit=by-hand", "--working-directory=/root", "sh", "-c", script)
     cl.wait_for(lambda: ":50050" in vm.shell("ss -ltn"), 20, "the conductor to listen")
     reader.on(c.vms[0], add, **values)
@@ -76,8 +77,7 @@ def change_roles(c, operator, replica):
     misses_no_block(c, "a sequencer becomes a replica", lambda: operator.deploy(vms=[*c.vms, former]))
     wait_following(c, former)
     assert voters(c) == sorted(vm.name for vm in (*staying, replica))
-    assert not any(former.name in vm.shell(f"grep ^OP_CONDUCTOR_RAFT_INITIAL {ETC}/op-conductor.env") for vm in c.vms)
-    return former
+    assert not any(f"{former.name}={former.address}" in vm.shell(f"cat {ETC}/op-conductor.env") for vm in c.vms)
 
 
 def play(c, archive):
