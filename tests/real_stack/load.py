@@ -12,6 +12,7 @@ from network import L2_ID, NO_ANSWER, SEQUENCERS, ask, call_each, head
 CALLDATA_BYTES = (50_000,) * 2  # of each large transaction in a block
 TIP, FEE_CAP = 10**9, 4 * 10**11  # op-geth refuses a transaction that may cost more than 1 ETH
 SIGNATURE_K = 12345
+BACKLOG_MAX_BLOCKS = 4  # The first block after a stall takes the whole pool, and must not cause another stall.
 
 
 def pending(n):
@@ -61,10 +62,10 @@ class Load:
                 for (key, fields), digest in zip(unsigned, digests)]
 
     def keep_sending(self):
+        due = time.monotonic()
         while not self.ended.is_set():
-            due = time.monotonic() + self.block_time
-            # Without this limit, the first block after a stall would be several times as large as the others.
-            if statistics.median(map(pending, SEQUENCERS)) < 2 * self.transfers:
+            due += self.block_time
+            if statistics.median(map(pending, SEQUENCERS)) < BACKLOG_MAX_BLOCKS * self.transfers:
                 transactions = self.next_block()
                 for n in SEQUENCERS:
                     in_background(submit, n, transactions)

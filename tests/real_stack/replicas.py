@@ -105,16 +105,20 @@ def fault(text, function, times=3, leaves_hole=False, **options):
 
 # The reorg is early, because without batches a reset of op-node walks back through the whole chain.
 FAULTS = {
-    "transfer": fault("an operator transfers leadership", transfer),
-    "reorg": fault(f"a reorg of L1, {REORG_DEPTH} deep, which every replica must follow", reorg, 1),
-    "kill": fault("the leader's op-node and conductor are killed between commit and gossip", kill, leaves_hole=True),
-    "one_signature": fault("one signature fails", fail_one_signature, 6, leaves_hole=True),
-    "signer": fault("the leader's signer keeps failing, which must cause a failover", break_signer, leaves_hole=True),
-    "short_pause": fault("the followers' conductors pause for 0.7 s at a commit", pause_followers, seconds=0.7),
-    "long_pause": fault("the same for 1.5 s, so that the commit call times out", pause_followers, seconds=1.5),
-    "halt": fault(f"the chain is halted for {HALT_S} s", halt, 1, leaves_hole=True),
+    "replicas_transfer": fault("an operator transfers leadership", transfer),
+    "replicas_reorg": fault(f"a reorg of L1, {REORG_DEPTH} deep, which every replica must follow", reorg, times=1),
+    "replicas_kill": fault("the leader's op-node and conductor are killed between commit and gossip", kill,
+                           leaves_hole=True),
+    "replicas_one_signature": fault("one signature fails", fail_one_signature, times=6, leaves_hole=True),
+    "replicas_signer": fault("the leader's signer keeps failing, which must cause a failover", break_signer,
+                             leaves_hole=True),
+    "replicas_short_pause": fault("the followers' conductors pause for 0.7 s at a commit", pause_followers,
+                                  seconds=0.7),
+    "replicas_long_pause": fault("the same for 1.5 s, so that the commit call times out", pause_followers, seconds=1.5),
+    "replicas_halt": fault(f"the chain is halted for {HALT_S} s", halt, times=1, leaves_hole=True),
 }
-WITH_FULL_BLOCKS = ("transfer", "kill", "signer")
+WITH_FULL_BLOCKS = {"replicas_full_transfer": "replicas_transfer", "replicas_full_kill": "replicas_kill",
+                    "replicas_full_signer": "replicas_signer"}
 
 
 def catch_up(stack, outcome):
