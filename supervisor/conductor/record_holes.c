@@ -34,7 +34,7 @@ void record_holes_on_start(struct conductor *c, const struct msg_node_result *re
     /* A new leader does not wait for gossip. After a planned transfer, its predecessor is still publishing the last
      * block. */
     if (result->posted_count != 0 && result->posted_count <= last)
-        holes_on_replay(&c->holes, last + 1 - result->posted_count, last, c->incidents.follows_failure);
+        holes_on_takeover(&c->holes, last + 1 - result->posted_count, last, c->incidents.follows_failure);
 }
 
 static void watch_op_node(struct conductor *c)

@@ -43,6 +43,13 @@ void holes_on_replay(struct holes *h, uint64_t first, uint64_t last, bool is_con
     h->unsure = max_u64(h->unsure, last + 1); /* If the next block is missed too, it belongs to the same hole. */
 }
 
+void holes_on_takeover(struct holes *h, uint64_t first, uint64_t last, bool follows_failure)
+{
+    if (first < last)
+        holes_on_unobserved(h, last - 1);
+    holes_on_replay(h, last, last, follows_failure);
+}
+
 void holes_on_rewind(struct holes *h, uint64_t number)
 {
     *h = (struct holes){.report.judged = number, .unsure = number + 1};

@@ -32,6 +32,9 @@ void holes_on_unobserved(struct holes *h, uint64_t number);
 /* Notes a replay of the blocks `first` to `last`. `is_conclusive` is false if gossip may have delivered `first` too,
  * and op-node was only slow to import it. */
 void holes_on_replay(struct holes *h, uint64_t first, uint64_t last, bool is_conclusive);
+/* Notes that this node has replayed the blocks `first` to `last` to start sequencing. A leader that fails can leave its
+ * last block unpublished, whereas the earlier ones show only that this op-node was behind. */
+void holes_on_takeover(struct holes *h, uint64_t first, uint64_t last, bool follows_failure);
 /* Forgets everything, because the consensus head has moved to `number` without a commit, and heights may be reused. */
 void holes_on_rewind(struct holes *h, uint64_t number);
 

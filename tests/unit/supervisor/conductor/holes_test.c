@@ -116,6 +116,20 @@ static void a_hole_can_follow_unobserved_blocks(void **state)
     assert_int_equal(judge(&leader, &a, &nobody), 100);
 }
 
+/* The other follower reports no miss, because it is waiting for an execution peer. */
+static void a_successor_that_was_behind_finds_the_last_block(void **state)
+{
+    struct holes leader = following_up_to(96), other = following_up_to(99), nobody = {0};
+    (void)state;
+    holes_on_takeover(&leader, 97, 100, true);
+    assert_int_equal(judge(&leader, &other, &nobody), 100);
+
+    leader = following_up_to(96);
+    holes_on_head(&other, 100);
+    holes_on_takeover(&leader, 97, 100, true);
+    assert_int_equal(judge(&leader, &other, &nobody), 0);
+}
+
 static void a_new_leader_counts_only_what_its_predecessor_has_not(void **state)
 {
     struct holes first = {0}, second = {0}, third = {0}, a = following_up_to(99), nobody = {0};
@@ -152,6 +166,7 @@ int main(void)
         cmocka_unit_test(a_jump_over_a_replayed_block_is_no_gossip),
         cmocka_unit_test(a_slow_or_restarted_op_node_shows_no_hole),
         cmocka_unit_test(a_hole_can_follow_unobserved_blocks),
+        cmocka_unit_test(a_successor_that_was_behind_finds_the_last_block),
         cmocka_unit_test(a_new_leader_counts_only_what_its_predecessor_has_not),
         cmocka_unit_test(a_height_can_be_a_hole_again_after_a_rewind),
     };
