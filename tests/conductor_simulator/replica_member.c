@@ -14,6 +14,9 @@
 #define FOLLOW_MS 10000
 #define LOOK_MS 20
 #define BEHIND_MAX_BLOCKS 3
+/* A block may wait for one replay to end, and then for its own. Each asks for the status before and after its blocks.
+ */
+#define BEHIND_MAX_STATUSES 4
 
 enum replica_fault {
     REPLICA_HEALTHY,
@@ -40,7 +43,9 @@ void replica_member_init(struct host *h)
     h->world->replica_member = (struct replica_member){.host = h, .fault_ms = h->world->now_ms};
     h->options.raft_replica = true;
     h->options.min_peer_count = 0;
-    h->opnode.gaps = GAPS_STAY; /* It has no execution peer. */
+    /* It has no execution peer, unless it uses execution-layer sync, whose first sync cannot end without one. */
+    if (h->world->like->first_head != FIRST_HEAD_FROM_PAYLOAD)
+        h->opnode.gaps = GAPS_STAY;
     /* A cluster rightly refuses a first block below the replica's head, but no replica is ahead of all sequencers. */
     while (h->world->blocks[h->opnode.client_head].id.number > lowest_head(h->world))
         h->opnode.client_head = h->opnode.client_kept = h->world->blocks[h->opnode.client_head].parent;
@@ -122,7 +127,8 @@ static const char *check_following(const struct host *h)
         return "it is down";
     if (!block_is_ancestor(w, o->client_head, w->chain_head))
         return "it is on another branch";
-    if (w->blocks[o->client_head].id.number + BEHIND_MAX_BLOCKS < w->blocks[w->chain_head].id.number)
+    const uint64_t behind_max = BEHIND_MAX_BLOCKS + BEHIND_MAX_STATUSES * w->status_ms / w->block_time_ms;
+    if (w->blocks[o->client_head].id.number + behind_max < w->blocks[w->chain_head].id.number)
         return "it is behind";
     return NULL;
 }
