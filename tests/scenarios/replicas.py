@@ -43,6 +43,8 @@ def begin(s):
     join(s, replica, lead)
     s.wait_caught_up(replica)
     s.wait_seen(replica, "replica")
+    for n in s.others(replica):
+        s.wait_seen(n, "ready")
     return lead, replica
 
 
