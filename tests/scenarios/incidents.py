@@ -80,7 +80,8 @@ def elections_state_their_cause(s):
     play(lambda n: n.ctl("transfer"), "transfer", "{} transferred leadership: an operator requested it")
     play(lambda n: n.kill_child("op-node"), "transfer", "{} transferred leadership: op-node is down")
     play(lambda n: n.stop(), "transfer", "{} transferred leadership: its conductor was stopping", s.start)
-    play(lambda n: n.kill_child("consensus"), "connection_closed", "the connection to {} closed")
+    # The whole member is killed, because a consensus worker alone restarts fast enough to win the election itself.
+    play(lambda n: n.kill_tree(), "connection_closed", "the connection to {} closed", s.start)
     play(lambda n: n.kill_tree(signal.SIGSTOP), "leader_silent", "{} went silent",
          lambda n: n.kill_tree(signal.SIGCONT))
 
