@@ -51,6 +51,28 @@ static void a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow(voi
     assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
 }
 
+static void build_with_own_clock_slow(unsigned count, uint64_t every_ms)
+{
+    for (unsigned i = 0; i < count; i++) {
+        report_of(B)->wall_ms = report_of(C)->wall_ms = FAKE_WALL_MS + f->now_ns / MS_NS + 20000;
+        report_of(A)->rank_inputs = f->record.rank_inputs;
+        build_blocks(1, every_ms);
+    }
+}
+
+static void a_leader_with_a_wrong_clock_ends_a_slow_round_only_when_the_chain_has_caught_up(void **state)
+{
+    (void)state;
+    build_with_own_clock_slow(5, 500);
+    const uint64_t round = f->record.attempt.round.number;
+    report_attempt(B, ATTEMPT_SLOW, 2);
+    report_gossip(A, GOSSIP_RECEIVED);
+    build_with_own_clock_slow(10, 500);
+    assert_int_equal(f->record.attempt.round.number, round);
+    build_with_own_clock_slow(25, 500);
+    assert_int_equal(f->record.attempt.round.number, round + 1);
+}
+
 static void the_fastest_voter_leads(void **state)
 {
     (void)state;
@@ -104,6 +126,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TR(an_unanswered_check_does_not_hide_a_stale_head),
         TR(a_leader_with_one_peer_learns_from_it_that_its_own_clock_is_slow),
+        TR(a_leader_with_a_wrong_clock_ends_a_slow_round_only_when_the_chain_has_caught_up),
         TR(the_fastest_voter_leads),
         TR(a_leader_that_returns_is_not_judged_by_its_first_blocks),
         TR(a_leader_that_is_about_as_fast_stays_for_60_s),
