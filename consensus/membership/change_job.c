@@ -37,6 +37,15 @@ int change_job_check_version(const struct core *core, const struct msg_member_op
     return OC_ECONFVERSION;
 }
 
+int change_job_refuse_vote(const struct msg_member_op *op, char ret_text[TEXT_SIZE])
+{
+    snprintf(ret_text, TEXT_SIZE,
+             "%.80s is a replica, which never gets a vote: add it with conductorctl add-nonvoter. To change its role, "
+             "remove it first, and restart it without --raft.replica",
+             op->id);
+    return OC_ECONFLICT;
+}
+
 void change_job_drop(struct member_changes *changes, unsigned i)
 {
     memmove(&changes->jobs[i], &changes->jobs[i + 1], (--changes->count - i) * sizeof changes->jobs[0]);

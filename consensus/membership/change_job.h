@@ -12,6 +12,8 @@ __attribute__((format(printf, 3, 4))) int change_job_fail(struct member_changes 
 /* Returns OC_ECONFVERSION, and writes the reason to `ret_text`, if `op` is conditional on a membership version other
  * than the newest. Otherwise returns 0. */
 int change_job_check_version(const struct core *core, const struct msg_member_op *op, char ret_text[TEXT_SIZE]);
+/* Returns OC_ECONFLICT, and writes to `ret_text` that the server of `op` is a replica. */
+int change_job_refuse_vote(const struct msg_member_op *op, char ret_text[TEXT_SIZE]);
 /* Ends the running job with the result of its last step: logs it, replies, and releases what the job holds. */
 void change_job_finish(struct core *core, struct member_changes *changes, int rc);
 /* Removes jobs[i] from the queue without a reply. */

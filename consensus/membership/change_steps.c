@@ -23,20 +23,12 @@
 
 /* ---- probing the new server ---- */
 
-static int refuse_vote(struct member_changes *changes)
-{
-    return change_job_fail(changes, OC_ECONFLICT,
-                           "%.100s is a replica, which never gets a vote: add it with conductorctl add-nonvoter. To "
-                           "change its role, remove it first, and restart it without --raft.replica",
-                           changes->jobs[0].op.id);
-}
-
 /* A leader of an earlier release would take a replica for a standby, so a replica needs LEVEL_REPLICAS. */
 static int check_replica(struct core *core, struct member_changes *changes)
 {
     char text[TEXT_SIZE];
     if (changes->jobs[0].op.verb == MEMBER_ADD_VOTER)
-        return refuse_vote(changes);
+        return change_job_refuse_vote(&changes->jobs[0].op, changes->text);
     if (core_level(core) >= LEVEL_REPLICAS)
         return 0;
     core_explain_level(core, LEVEL_REPLICAS, text);
@@ -89,9 +81,6 @@ static int probe(struct core *core, struct member_changes *changes)
     struct member_job *job = changes->jobs;
     uint64_t now = clock_mono_ns();
     uint64_t left_ms = saturating_sub(job->op.deadline_mono_ns, now) / 1000000;
-    const struct member *known = identity_find_name(core_membership(core), job->op.id);
-    if (job->op.verb == MEMBER_ADD_VOTER && known != NULL && core_is_replica(core, known->id))
-        return refuse_vote(changes);
     if (changes->probe != NULL)
         return 0;
     changes->probe_core = core;
@@ -221,7 +210,7 @@ static int submit_change(struct core *core, struct member_changes *changes)
     const struct member_job *job = changes->jobs;
     /* Automatic changes send no probe, and a server can restart as a replica while it catches up. */
     if (job->step != STEP_ADD && job->op.verb == MEMBER_ADD_VOTER && core_is_replica(core, job->target_id))
-        return refuse_vote(changes);
+        return change_job_refuse_vote(&job->op, changes->text);
     int rc = check_quorum(core, changes);
     if (rc != 0)
         return rc == OC_ENOTYET ? 0 : rc;

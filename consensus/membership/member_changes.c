@@ -81,10 +81,16 @@ static int check_request(const struct core *core, const struct member_changes *c
         fault = op->id[0] ? "a server id must be printable and without '@'" : "empty ID in configuration";
     else if (is_add && !op->addr[0])
         fault = "dial tcp: missing address";
-    if (fault == NULL)
-        return 0;
-    snprintf(ret_text, TEXT_SIZE, "%s", fault);
-    return OC_ESYNTAX;
+    if (fault != NULL) {
+        snprintf(ret_text, TEXT_SIZE, "%s", fault);
+        return OC_ESYNTAX;
+    }
+    /* This is refused before it becomes a job, because a job would cancel the replacement of a failed voter. */
+    const struct member *known = identity_find_name(core_membership(core), op->id);
+    if (op->verb == MEMBER_ADD_VOTER && core_check_leader(core) == 0 && known != NULL &&
+        core_is_replica(core, known->id))
+        return change_job_refuse_vote(op, ret_text);
+    return 0;
 }
 
 void member_changes_request(struct core *core, struct member_changes *changes, const struct chan_msg *msg)

@@ -378,6 +378,21 @@ static void a_server_that_restarts_as_a_replica_is_not_promoted(void **state)
     assert_int_equal(f.submitted, 0);
 }
 
+static void a_request_to_promote_a_replica_does_not_cancel_a_replacement(void **state)
+{
+    const struct msg_member_op op = {
+        .verb = MEMBER_ADD_VOTER, .deadline_mono_ns = UINT64_MAX, .id = "d", .addr = "host:4"};
+    (void)state;
+    f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_NON_VOTER, .address = "d@host:4"};
+    f.latest.members[f.latest.count++] = (struct member){.id = 5, .role = MEMBER_NON_VOTER, .address = "e@host:5"};
+    f.replica_id = 5;
+    f.silent = 1 << 2;
+    member_changes_start_repair(&f.node.member_changes, &op, 4, 3);
+    ask(MEMBER_ADD_VOTER, "e", false);
+    assert_int_equal(f.answer.rc, OC_ECONFLICT);
+    assert_int_equal(f.submitted, 1);
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -393,6 +408,7 @@ int main(void)
         T(the_relay_stays_open_without_a_quorum_for_the_change),
         T(the_leader_stays_if_a_voter_fails_during_its_block),
         T(a_server_that_restarts_as_a_replica_is_not_promoted),
+        T(a_request_to_promote_a_replica_does_not_cancel_a_replacement),
         T(a_job_waits_for_the_change_before_it),
         T(a_job_fails_if_the_previous_change_is_not_committed_in_time),
     };
