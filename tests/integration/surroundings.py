@@ -88,6 +88,8 @@ def test_priority(clusters):
         def start_preferred(node):
             node.start(extra=["--raft.priority=5"])
             node.ctl("wait-ready")
+            # A restarted node can report its priority briefly, and then withhold it until five blocks end the outage.
+            c.wait_blocks(5, 15)
             cl.wait_for(lambda: all(s["record"] and s["record"]["priority"] == 5 for n in c.nodes
                                     for s in n.status()["servers"] if s["id"] == node.name), 10, "all to know its priority")
             c.wait_blocks(2, 10)
