@@ -154,7 +154,8 @@ def timer_command(name):
     """The words after conductorctl in the manual's systemd service. The CronJob must have the same."""
     page = (ROOT / "docs/everyday.md").read_text()
     words = shlex.split(re.search(r"^ExecStart=/usr/bin/conductorctl (.+)$", page, re.M)[1])
-    assert "conductorctl " + shlex.join(words).replace("seq-1", "op-conductor-0") in page
+    cron_job = (ROOT / "docs/reference/chart.md").read_text()
+    assert "conductorctl " + shlex.join(words).replace("seq-1", "op-conductor-0") in cron_job
     return [name if word == "seq-1" else word for word in words]
 
 
