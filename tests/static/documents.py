@@ -24,7 +24,7 @@ import catalog
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total", "syncmode.offset-el-safe",
             "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
-            "signer.tls.ca", "signer.tls.cert", "signer.tls.key"}
+            "signer.tls.ca", "signer.tls.cert", "signer.tls.key", "rollup.interop-http", "safedb.path"}
 SIGNPOST = "# Moved\n"  # A page that begins like this exists only because releases name it.
 INDEXES = ("README.md", "docs/reference/README.md", "docs/internals/README.md")
 # Every other page directly in docs/ is a guide. These two are reference, and stay there because alerts link to them.
