@@ -4,9 +4,11 @@
 #include "shared/payload/record_ssz.h"
 
 #define DEPOSIT_TYPE 0x7e
-/* The index of the calldata among the RLP fields of a deposit transaction. It follows sourceHash, from, to, mint,
- * value, gas and isSystemTx. */
-#define DATA_ITEM 7
+/* The lowest index of the calldata among the RLP fields of a deposit transaction. It follows sourceHash, from, to,
+ * mint, value, gas and isSystemTx. Mantle has one more number before it, and may have another after it. No number is as
+ * long as the calldata, which is therefore recognized by its length. */
+#define DATA_ITEM_MIN 7
+#define DATA_ITEM_MAX 32
 
 /* The calldata of the L1 attributes deposit starts with a function selector. Before Ecotone, the arguments were
  * ABI-encoded. Since Ecotone they are packed, and later forks have only appended fields. All numbers are big-endian. */
@@ -69,10 +71,10 @@ static bool read_deposit(const uint8_t *transaction, size_t len, struct bytes *r
     if (len == 0 || *transaction != DEPOSIT_TYPE || !consume_rlp_item(&rest, &fields) ||
         !consume_rlp_item(&fields, ret_source_hash))
         return false;
-    for (int i = 1; i <= DATA_ITEM; i++)
-        if (!consume_rlp_item(&fields, ret_data))
-            return false;
-    return true;
+    for (int i = 1; i <= DATA_ITEM_MAX && consume_rlp_item(&fields, ret_data); i++)
+        if (i >= DATA_ITEM_MIN && ret_data->len >= PACKED_BYTES)
+            return true;
+    return false;
 }
 
 /* Returns whether the calldata of an L1 attributes deposit has Ecotone's packed layout. A known selector proves that.
@@ -111,7 +113,7 @@ struct l1_origin l1_origin_read(const struct payload_view *payload)
     if (at > parts.transactions_bytes ||
         len > parts.transactions_bytes - at) /* payload_view_open does not check the transaction offsets. */
         return origin;
-    if (!read_deposit(first, len, &source_hash, &data) || data.len < PACKED_BYTES)
+    if (!read_deposit(first, len, &source_hash, &data))
         return origin;
     bool is_packed = memcmp(data.at, BEDROCK_SELECTOR, sizeof BEDROCK_SELECTOR) != 0;
     if (is_packed && !has_packed_layout(data.at, source_hash, payload->header.timestamp))

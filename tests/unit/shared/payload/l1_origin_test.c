@@ -139,6 +139,26 @@ static void a_new_selector_is_read_only_if_the_fields_are_in_place(void **state)
     }
 }
 
+/* Mantle has one more number before the calldata, an optional one after it, and a selector of its own. */
+static void mantles_deposits_are_read(void **state)
+{
+    enum { DATA_ITEM_BYTES = 2 + 176 };
+    static const uint8_t selector[] = {0x49, 0xe7, 0x23, 0x83};
+    uint8_t transaction[TRANSACTION_MAX];
+    (void)state;
+    for (uint8_t after = 0; after <= 1; after++) {
+        const size_t len = decode(reals[3].transaction, transaction);
+        uint8_t *item = transaction + len - DATA_ITEM_BYTES;
+        memcpy(item + 2, selector, sizeof selector);
+        memmove(item + 1, item, DATA_ITEM_BYTES);
+        item[0] = transaction[len + 1] = 0x80;
+        transaction[3] = (uint8_t)(transaction[3] + 1 + after); /* This is the low byte of the list's length. */
+        const struct l1_origin origin = read_origin(transaction, len + 1 + after);
+        assert_true(origin.is_known);
+        assert_int_equal(origin.number, reals[3].number);
+    }
+}
+
 static void made_up_deposits_are_read(void **state)
 {
     uint8_t transaction[L1_ATTRIBUTES_BYTES];
@@ -224,6 +244,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(real_deposits_are_read),
+        cmocka_unit_test(mantles_deposits_are_read),
         cmocka_unit_test(made_up_deposits_are_read),
         cmocka_unit_test(cut_deposits_have_no_origin),
         cmocka_unit_test(damaged_deposits_do_no_harm),
