@@ -25,8 +25,9 @@ static void record_end(struct recorder *rec, const struct child *c, uint64_t now
     r.count = (uint64_t)c->last_pid;
     r.code = c->exit_signal != 0 ? -c->exit_signal : c->exit_code;
     r.duration_us = (now_ns - c->spawned_ns) / 1000;
-    /* The process's last output lines are recorded only for an unexpected exit, which they may explain. */
-    if (!was_requested) {
+    /* The process's last output lines are recorded only for an unexpected exit, which they may explain. A crash during
+     * a requested stop is one too. */
+    if (!was_requested || c->log.last_lines.crash_line[0] != '\0') {
         last_lines_copy(&c->log.last_lines, r.detail, sizeof r.detail);
         event_copy_text(r.detail, sizeof r.detail, r.detail);
     }

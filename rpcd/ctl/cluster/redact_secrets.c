@@ -2,12 +2,34 @@
 
 #include "rpcd/fields/json_field.h"
 #include "shared/base/redact.h"
+#include "shared/events/event_record.h"
 
+#include <regex.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* The deepest JSON nesting that redact_secrets accepts. No answer of a conductor is nested this deeply. */
 #define DEPTH_MAX 32
+
+/* Matches the line that shared/worker/crash.c writes. It has only numbers and the build ID. */
+static const char BACKTRACE_PATTERN[] = "^crashed: signal [0-9]+( at address 0x[0-9a-f]+)?, build [0-9A-Za-z.+-]+, "
+                                        "frames( 0x[0-9a-f]+| [?])*$";
+
+/* Reduces the last output of a process to a worker's backtrace. op-node's output is never trusted to be one. */
+static bool redact_output(const cJSON *event, cJSON *detail)
+{
+    char kept[EVENT_DETAIL_SIZE] = REDACTION_MARK;
+    regex_t pattern;
+    regmatch_t line;
+    if (regcomp(&pattern, BACKTRACE_PATTERN, REG_EXTENDED | REG_NEWLINE) != 0)
+        return false;
+    if (strcmp(field_text(event, "subject"), "op-node") != 0 &&
+        regexec(&pattern, detail->valuestring, 1, &line, 0) == 0)
+        snprintf(kept, sizeof kept, "%.*s", (int)(line.rm_eo - line.rm_so), detail->valuestring + line.rm_so);
+    regfree(&pattern);
+    return cJSON_SetValuestring(detail, kept) != NULL;
+}
 
 static bool redact_item(const cJSON *parent, cJSON *item)
 {
@@ -15,7 +37,7 @@ static bool redact_item(const cJSON *parent, cJSON *item)
         return true;
     if (item->string != NULL && strcmp(item->string, "detail") == 0 &&
         strcmp(field_text(parent, "kind"), "process_down") == 0)
-        return cJSON_SetValuestring(item, REDACTION_MARK) != NULL;
+        return redact_output(parent, item);
     if (strstr(item->valuestring, "://") == NULL)
         return true;
     const size_t len = strlen(item->valuestring);

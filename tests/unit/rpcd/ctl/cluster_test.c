@@ -3,6 +3,7 @@
 #include "rpcd/ctl/cluster/redact_secrets.h"
 #include "rpcd/ctl/leader_route.h"
 #include "rpcd/ctl/preflight.h"
+#include "shared/base/redact.h"
 #include "tests/unit/rpcd/ctl/status_texts.h"
 
 static void targets_of_a_transfer(void **state)
@@ -315,6 +316,28 @@ static void a_report_has_no_output_of_a_process(void **state)
     cJSON_Delete(tree);
 }
 
+#define BACKTRACE "crashed: signal 11 at address 0x8, build 0.4.0-1a2b, frames ? 0x1f00 0x2e"
+
+static void a_report_keeps_only_the_backtrace_of_a_worker(void **state)
+{
+    static const char *const rows[][3] = {
+        {"healthd", "SECRET\n" BACKTRACE "\nSECRET", BACKTRACE},
+        {"rpcd", "crashed: signal 6, build 0.4.0-1a2b, frames 0x1", "crashed: signal 6, build 0.4.0-1a2b, frames 0x1"},
+        {"healthd", BACKTRACE " SECRET", REDACTION_MARK},
+        {"healthd", "SECRET " BACKTRACE, REDACTION_MARK},
+        {"op-node", BACKTRACE, REDACTION_MARK},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        cJSON *event = parse("{'kind':'process_down'}");
+        assert_non_null(cJSON_AddStringToObject(event, "subject", rows[i][0]));
+        const cJSON *detail = cJSON_AddStringToObject(event, "detail", rows[i][1]);
+        assert_true(redact_secrets(event));
+        assert_string_equal(cJSON_GetStringValue(detail), rows[i][2]);
+        cJSON_Delete(event);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -331,6 +354,7 @@ int main(void)
         cmocka_unit_test(a_timeline_has_each_stall_once),
         cmocka_unit_test(targets_of_an_unattended_transfer),
         cmocka_unit_test(a_report_has_no_output_of_a_process),
+        cmocka_unit_test(a_report_keeps_only_the_backtrace_of_a_worker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
