@@ -55,6 +55,15 @@ static bool answer_preflight(struct http_request *req)
     return true;
 }
 
+bool admit_is_empty_request(struct http_request *req)
+{
+    const char *method = http_request_method(req);
+    size_t len;
+    (void)http_request_body(req, &len);
+    const bool is_empty_get = strcmp(method, "GET") == 0 && len == 0 && http_request_query(req)[0] == '\0';
+    return strcmp(http_request_path(req), "/") == 0 && (is_empty_get || strcmp(method, "OPTIONS") == 0);
+}
+
 struct caller admit_request(struct rpcd *app, struct http_request *req)
 {
     const char *problem;
@@ -75,8 +84,8 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
     }
     /* Protect the status page from DNS rebinding (web_origins.h). This is needed only without authentication, because a
      * browser does not send the token to an attacker's host name. */
-    if (!app->credentials.is_required && app->config.status_page != 0 && status_page_is_wanted(req) &&
-        !is_own_host(app, req))
+    const bool is_for_page = app->config.status_page != 0 && status_page_is_wanted(req);
+    if (!app->credentials.is_required && is_for_page && !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,
             "this name may belong to a foreign web page: open the status page by the machine's address, add the "
@@ -87,6 +96,9 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
         app->status.shadow.tokenless_ms = clock_mono_ms();
         return CLIENT_OF_GO;
     }
+    /* The load balancers in front of Go have no token either. The empty answer reveals nothing. */
+    if (caller.access == 0 && app->forwarder != NULL && !is_for_page && admit_is_empty_request(req))
+        return CLIENT_OF_GO;
     return caller.access != 0 ? caller : refuse(app, req, REFUSED_TOKEN, problem);
 }
 

@@ -12,5 +12,7 @@ struct caller admit_request(struct rpcd *app, struct http_request *req);
 /* Returns the permissions of the request's sender as bits of enum access, without answering the request or counting a
  * refusal. */
 unsigned admit_find_access(struct rpcd *app, const struct http_request *req);
+/* Returns whether the Go op-conductor answers this request with 200 and no body, as it does for load balancers. */
+bool admit_is_empty_request(struct http_request *req);
 
 #endif

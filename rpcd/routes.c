@@ -40,10 +40,7 @@ static void refuse_content_type(struct rpcd *app, struct http_request *req, cons
 static void serve_root(struct rpcd *app, struct http_request *req, const struct caller *caller)
 {
     const char *method = http_request_method(req);
-    size_t len;
-    (void)http_request_body(req, &len);
-    bool is_empty_get = strcmp(method, "GET") == 0 && len == 0 && http_request_query(req)[0] == '\0';
-    if (is_empty_get || strcmp(method, "OPTIONS") == 0)
+    if (admit_is_empty_request(req))
         http_respond(req, 200, NULL, NULL, 0);
     else if (strcmp(method, "PUT") == 0 || strcmp(method, "DELETE") == 0 || strcmp(method, "CONNECT") == 0)
         http_respond_text(req, 405, "method not allowed\n");

@@ -67,12 +67,21 @@ static bool add_param(cJSON *params, char type, const char *word)
     return item != NULL && cJSON_AddItemToArray(params, item);
 }
 
+/* Returns the types of the parameters that a command sends, in the notation of the method table. The membership version
+ * is always among them, because earlier releases require it. */
+static const char *find_param_types(const struct method *m)
+{
+    if (m->id == METHOD_ADD_VOTER || m->id == METHOD_ADD_NONVOTER)
+        return "ssu";
+    return m->id == METHOD_REMOVE_SERVER ? "su?b" : m->params;
+}
+
 static int build_params(const struct command *c, struct ctl_request *ret)
 {
     const struct method *m = method_get(c->method);
     cJSON *params = cJSON_CreateArray();
     int rc = CTL_OK;
-    const char *types = m->params;
+    const char *types = find_param_types(m);
     /* In the method's list of parameter types, '?' marks the start of the optional ones. If all are optional, send them
      * only if the operator gave arguments. */
     if (types[0] == '?' && ret->word_count > 0)
@@ -86,7 +95,7 @@ static int build_params(const struct command *c, struct ctl_request *ret)
             rc = fail(ret, "%s: '%s' is not %s", c->name, REDACTED(SECRET_OR_PATH, word),
                       types[i] == 'u' ? "a number" : "true or false");
     }
-    if (ret->is_forced && strstr(m->params, "?b") != NULL)
+    if (ret->is_forced && strstr(find_param_types(m), "?b") != NULL)
         (void)cJSON_AddItemToArray(params, cJSON_CreateTrue());
     ret->method = m->name;
     ret->params = cJSON_PrintUnformatted(params);

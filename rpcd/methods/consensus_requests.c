@@ -88,7 +88,8 @@ void change_member(struct rpc_call *call)
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want HOST:PORT of consensus, not a URL");
         return;
     }
-    /* A null argument leaves the expected membership version at 0, which matches any version. */
+    /* A null or missing argument leaves the expected membership version at 0, which matches any version. The tools of
+     * opBNB's conductor send none. */
     (void)rpc_arg_u64(call, next, &op.version);
     op.is_forced = rpc_arg_flag(call, next + 1);
     op.deadline_mono_ns = clock_mono_ns() + (MEMBER_TIMEOUT_MS - MARGIN_MS) * UINT64_C(1000000);

@@ -50,9 +50,9 @@ enum method_kind {
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \
     X(RESTART_WORKER, "conductor_restartWorker", "s", KIND_OWN, OPERATE, ask_supervisor)                               \
-    X(ADD_VOTER, "conductor_addServerAsVoter", "ssu", KIND_LEADER, OPERATE, change_member)                             \
-    X(ADD_NONVOTER, "conductor_addServerAsNonvoter", "ssu", KIND_LEADER, OPERATE, change_member)                       \
-    X(REMOVE_SERVER, "conductor_removeServer", "su?b", KIND_LEADER, OPERATE, change_member)                            \
+    X(ADD_VOTER, "conductor_addServerAsVoter", "ss?u", KIND_LEADER, OPERATE, change_member)                            \
+    X(ADD_NONVOTER, "conductor_addServerAsNonvoter", "ss?u", KIND_LEADER, OPERATE, change_member)                      \
+    X(REMOVE_SERVER, "conductor_removeServer", "s?ub", KIND_LEADER, OPERATE, change_member)                            \
     X(DEMOTE_VOTER, "conductor_demoteVoter", "su?b", KIND_LEADER, OPERATE, change_member)                              \
     X(LATEST_PAYLOAD, "conductor_latestUnsafePayload", "", KIND_OWN, READ, answer_latest_payload)                      \
     X(ADOPT_HEAD, "conductor_adoptHead", "us?b", KIND_LEADER, OPERATE, adopt_head)                                     \

@@ -76,9 +76,12 @@ enum client_kind client_kind_detect(const char *user_agent, const char *version)
             return (enum client_kind)kind;
     }
     /* op-node leaves userAgent empty in its answer to opp2p_self, so it is recognized by its version. That begins with
-     * "v", while the other clients' versions begin with a digit. */
+     * "v", or with "untagged" if it was built from a commit without a release tag. The other clients' versions begin
+     * with a digit. */
     bool has_agent = user_agent != NULL && *user_agent != '\0';
-    return !has_agent && version != NULL && *version == 'v' ? CLIENT_OP_NODE : CLIENT_UNKNOWN;
+    if (has_agent || version == NULL)
+        return CLIENT_UNKNOWN;
+    return *version == 'v' || strncmp(version, "untagged", strlen("untagged")) == 0 ? CLIENT_OP_NODE : CLIENT_UNKNOWN;
 }
 
 size_t client_supernode_url_length(const char *node_url)

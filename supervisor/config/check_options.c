@@ -218,6 +218,10 @@ static int check_identity(const struct check *c)
             "invalid raft server ID: --raft.server.id is \"%s\"; it is part of paths and addresses, so it "
             "must not be \".\" or \"..\" or contain '/', '@' or whitespace",
             FLAG_SHOWN("raft.server.id", id));
+    if (strpbrk(id, "!\"#$&'()*;<>?[\\]`{|}~") != NULL)
+        options_warn(c->opts, "",
+                     "--raft.server.id has characters that a shell interprets. Quote the name in the commands that "
+                     "conductorctl suggests");
     if (*c->opts->storage_dir == '\0')
         return FAIL_CONFIG(c, "missing raft storage directory: --raft.storage.dir is empty; give a directory");
     if (strlen(c->opts->storage_dir) + 1 + strlen(id) >= CONFIG_PATH_SIZE)
@@ -361,23 +365,6 @@ static int check_command(const struct check *c)
                            "drop the op-node argument \"%.200s\": op-node must start as a stopped sequencer with the "
                            "conductor enabled",
                            REDACTED(SECRET_BY_MISTAKE, bad));
-    return 0;
-}
-
-static int check_files(const struct check *c)
-{
-    const char *path = given_text(c->given, "rollup.config");
-    const char *network = given_text(c->given, "network");
-    if (path == NULL || *path == '\0')
-        return 0;
-    if (network != NULL && *network != '\0')
-        options_warn(c->opts, "", "Both --network and --rollup.config are set; neither is needed");
-    else if (access(path, R_OK) != 0)
-        return FAIL_CONFIG(
-            c,
-            "failed to load rollup config: failed to read rollup config: open %.300s: %m: --rollup.config "
-            "must be readable; it is not needed, so it may be left out",
-            FLAG_SHOWN("rollup.config", path));
     return 0;
 }
 
@@ -554,8 +541,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     struct check c = {opts, given, err, err_size};
     bool node = !opts->raft_witness;
     warn_about_inert_flags(&c);
-    if (check_required(&c) != 0 || check_file_names(&c) != 0 || check_files(&c) != 0 ||
-        options_read_members(opts, given, err, err_size) != 0 ||
+    if (check_required(&c) != 0 || check_file_names(&c) != 0 || options_read_members(opts, given, err, err_size) != 0 ||
         check_host(&c, "consensus.addr", "missing consensus address", opts->consensus_host) != 0 ||
         check_advertised(&c) != 0 || check_tls(&c) != 0 || check_identity(&c) != 0 ||
         check_endpoint(&c, "node.rpc", "missing node RPC", opts->node_rpc, node) != 0 ||

@@ -252,7 +252,7 @@ const struct flag flag_table[] = {
     {"network", FLAG_STRING, GROUP_OPERATION, NEED_NO, "NAME", "",
      "Accepted for compatibility, but not needed.", NOWHERE},
     {"rollup.config", FLAG_STRING, GROUP_OPERATION, NEED_NO, "FILE", "",
-     "Accepted for compatibility, but not needed; must be readable.", NOWHERE},
+     "Accepted for compatibility, but not needed.", NOWHERE},
 #define OVERRIDE(fork) {"override." fork, FLAG_UINT, GROUP_OPERATION, NEED_NO, "TIME", "", \
      "Accepted for compatibility, but not needed.", NOWHERE}
     OVERRIDE("canyon"), OVERRIDE("delta"), OVERRIDE("ecotone"), OVERRIDE("fjord"), OVERRIDE("granite"),
@@ -276,6 +276,8 @@ const struct flag flag_table[] = {
      "pprof profiling is specific to Go.", NOWHERE},
     {"execution.ws-url", FLAG_STRING, GROUP_INERT, NEED_NO, "URL", "",
      "This version learns about reorgs from L1 and op-node.", TEXT_THAT(FLAG_UNUSED | URL_KEY)},
+    {"execution.header-cache-size", FLAG_INT, GROUP_INERT, NEED_NO, "COUNT", "1000",
+     "This version caches no block headers.", NOWHERE},
     {"reorg-recovery.enabled", FLAG_BOOL, GROUP_INERT, NEED_NO, NULL, "false",
      "This version always recovers from reorgs.", NOWHERE},
 };

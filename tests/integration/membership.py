@@ -34,6 +34,18 @@ def test_remove_leader(clusters):
         c.wait_sequencer()
 
 
+def test_changes_without_a_version(clusters):
+    """The tools of opBNB's conductor send no membership version."""
+    with clusters.running() as c:
+        lead = c.wait_sequencer()
+        other = next(n for n in c.nodes if n is not lead)
+        for method in ("conductor_addServerAsNonvoter", "conductor_addServerAsVoter"):
+            lead.call("conductor_removeServer", other.name)
+            assert other.name not in servers(lead)
+            lead.call(method, other.name, other.consensus_addr)
+            assert other.name in servers(lead)
+
+
 @pytest.mark.production_timing
 def test_lost_majority(clusters):
     with clusters.running() as c:

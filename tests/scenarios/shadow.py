@@ -1,5 +1,6 @@
 """Shadow mode beside a stand-in for the Go op-conductor. tests/real_stack plays the same with the real one."""
 import contextlib
+import http.client
 import json
 import shutil
 import signal
@@ -166,6 +167,10 @@ def a_shadow_forwards_calls(s):
         t.ctl(follower, "transfer", follower.name, code=None)
         assert [cl.rpc(n.rpc_port, "conductor_leader") for n in t.nodes] == [n is active for n in t.nodes]
         assert cl.rpc(follower.rpc_port, "conductor_clusterMembership")["servers"][0]["addr"] == "go"
+        for path, accept, code in (("/", "*/*", 200), ("/", "text/html", 401), ("/status.json", "*/*", 401)):
+            with contextlib.closing(http.client.HTTPConnection(follower.host, follower.rpc_port, timeout=5)) as probe:
+                probe.request("GET", path, headers={"Accept": accept})
+                assert probe.getresponse().status == code, (path, accept)
         for method in ("conductor_status", "conductor_takeOver"):
             assert "token" in refusal(lambda m=method: cl.rpc(follower.rpc_port, m))
         for command in ("status", "doctor"):

@@ -44,6 +44,8 @@ static void test_detection(void **state)
         {"optimism", "v1.19.0", CLIENT_OP_NODE},
         {"", "v1.19.0", CLIENT_OP_NODE},
         {NULL, "v0.0.0-dev", CLIENT_OP_NODE},
+        {"", "untagged-1a2b3c4d-1780000000", CLIENT_OP_NODE},
+        {"kona", "untagged", CLIENT_KONA},
         {"kona", "0.1.0", CLIENT_KONA},
         {"kona-node/1.2", NULL, CLIENT_KONA},
         {"kona/1.2", "v1.2", CLIENT_KONA},

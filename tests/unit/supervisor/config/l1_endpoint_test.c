@@ -138,7 +138,6 @@ static void test_a_url_in_the_wrong_place_is_not_repeated(void **state)
         {"--l1.rpc:https://l1/" KEY, "not defined: -l1.rpc:https://(hidden)"},
         {"--rpc.port --l1.rpc=https://l1?key=" KEY, "\"--l1.rpc=https://(hidden)\" for flag -rpc.port"},
         {"--rpc.admin-socket --l1.rpc=https://u:" KEY "@l1", "(hidden)\"; give a path"},
-        {"--rollup.config https://l1/" KEY, "https://(hidden): No such file"},
         {"--node.rpc=wss://u:" KEY, "\"wss://(hidden)\" of --node.rpc has no valid host and port"},
         {"--node.rpc=tcp://[::1]:1", "\"tcp://[::1]:1\" of --node.rpc"},
         {"--node.rpc=", "such as http://127.0.0.1:8547"},

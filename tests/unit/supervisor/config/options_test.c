@@ -152,7 +152,7 @@ static const struct value_case value_cases[] = {
     {"paused", "true", "later", NULL},
     {"hook.leader-change", "/bin/true", NULL, NULL},
     {"network", "op-mainnet", NULL, NULL},
-    {"rollup.config", "/dev/null", NULL, NULL},
+    {"rollup.config", "/nonexistent/rollup.json", NULL, NULL},
     {"override.canyon", "1", "soon", NULL},
     {"override.delta", "1", "soon", NULL},
     {"override.ecotone", "1", "soon", NULL},
@@ -175,6 +175,7 @@ static const struct value_case value_cases[] = {
     {"websocket.server-addr", "127.0.0.1", NULL, NULL},
     {"websocket.server-port", "8547", "-1", NULL},
     {"execution.ws-url", "ws://el:1", NULL, NULL},
+    {"execution.header-cache-size", "256", "many", NULL},
     {"reorg-recovery.enabled", "true", "maybe", NULL},
 };
 
