@@ -41,12 +41,13 @@ struct monitor {
     uint64_t el_timestamp;
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
     uint64_t round_begun_ns, round_timeout_ms;
-    unsigned rechecks;          /* The number of consecutive full checks that found a fault. */
-    uint64_t fast_until_ns;     /* Until this time, a silent op-node is polled every MONITOR_PROBE_FAST_MS. */
-    uint64_t next_loss_ns;      /* Until this time, another closed connection triggers no full check. */
-    uint64_t head_moved_ns;     /* When op-node's unsafe head last changed. */
-    unsigned active_generation; /* Incremented whenever the sequencer's state may have changed. */
-    unsigned round_generation;  /* The value of active_generation when `round` began. */
+    unsigned rechecks;            /* The number of consecutive full checks that found a fault. */
+    uint64_t fast_until_ns;       /* Until this time, a silent op-node is polled every MONITOR_PROBE_FAST_MS. */
+    uint64_t next_loss_ns;        /* Until this time, another closed connection triggers no full check. */
+    uint64_t next_healthy_log_ns; /* When a passed check is next logged at the info level. */
+    uint64_t head_moved_ns;       /* When op-node's unsafe head last changed. */
+    unsigned active_generation;   /* Incremented whenever the sequencer's state may have changed. */
+    unsigned round_generation;    /* The value of active_generation when `round` began. */
 };
 
 /* ---- monitor.c ---- */

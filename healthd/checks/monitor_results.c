@@ -169,6 +169,22 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
     m->next_identity_ns = f->is_kind_uncertain ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }
 
+#define HEALTHY_LOG_PERIOD_MS UINT64_C(30000)
+
+/* Alerts that were written for the Go op-conductor use this line as a heartbeat, so it is repeated although nothing has
+ * changed. The supervisor logs the failed checks (health_log.h). */
+static void log_success(struct monitor *m, bool is_healthy, uint64_t now_ns)
+{
+    const bool is_due = now_ns >= m->next_healthy_log_ns;
+    if (!is_healthy) {
+        m->next_healthy_log_ns = 0;
+        return;
+    }
+    if (is_due)
+        m->next_healthy_log_ns = now_ns + HEALTHY_LOG_PERIOD_MS * MS_NS;
+    LOG_AT(is_due ? LOG_INFO : LOG_DEBUG, "sequencer is healthy", LOG_U("unsafe", m->page.last.unsafe_head.number));
+}
+
 static void apply_full_round(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     const bool was_suspect = m->el_head.loss != LOSS_NONE;
@@ -195,10 +211,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
     facts.is_at_genesis = h->unsafe_head.number == 0;
     check_evaluate(m->config, &facts, &m->tolerance, &v);
-    /* Like the Go op-conductor, log every successful check, because alerts use this line as a heartbeat. The supervisor
-     * logs the failures (health_log.h). */
-    if (v.reason == HEALTH_OK)
-        LOG_INFO("sequencer is healthy", LOG_U("unsafe", h->unsafe_head.number));
+    log_success(m, v.reason == HEALTH_OK, now_ns);
     h->healthy = v.reason == HEALTH_OK;
     h->reason = v.reason;
     h->failing = v.failing;
