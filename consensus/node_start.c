@@ -53,13 +53,6 @@ static void on_probed(void *ctx, const struct frame_hello *hello)
     formation_on_probed(&n->core, &n->formation, hello);
 }
 
-static int exit_code_of_listen(int rc)
-{
-    if (rc == UV_EADDRINUSE || rc == UV_EAI_AGAIN || rc == UV_ENOMEM)
-        return WORKER_EXIT_TRY_LATER;
-    return rc == UV_EACCES ? WORKER_EXIT_PERMISSION : WORKER_EXIT_CONFIG;
-}
-
 static const char *describe_tls(const struct config_consensus *config)
 {
     if (!config->has_tls)
@@ -89,15 +82,17 @@ static int listen_for_peers(struct node *n)
     if (n->core.peers == NULL)
         return WORKER_EXIT_TRY_LATER;
     peers_set_listed(n->core.peers, &n->core.config.listed);
+    /* A renewal replaces the certificate, the key and the CA one after the other, so they may match in a moment. */
     if (certificates_load_first(n) < 0)
-        return WORKER_EXIT_CONFIG;
+        return WORKER_EXIT_TRY_LATER;
     int rc = peers_listen(n->core.peers, host, (uint16_t)n->core.config.bind_port, &port, text, sizeof text);
     if (rc != 0) {
         LOG_CRIT(rc == UV_EADDRINUSE
                      ? "The consensus address is in use: stop the other process or change --consensus.port"
                      : "Cannot listen on the consensus address: check --consensus.addr and --consensus.port",
                  LOG_S("address", text), LOG_S("err", uv_strerror(rc)));
-        return exit_code_of_listen(rc);
+        /* At boot, a VPN or DHCP may provide the address later, and its name may not resolve yet. */
+        return rc == UV_EACCES ? WORKER_EXIT_PERMISSION : WORKER_EXIT_TRY_LATER;
     }
     if (n->core.config.advertised[0])
         snprintf(n->core.advertised, sizeof n->core.advertised, "%s", n->core.config.advertised);

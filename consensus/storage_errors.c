@@ -3,18 +3,17 @@
 #include "consensus/disk/storage.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/manual.h"
 #include "shared/worker/worker.h"
 
 #include <errno.h>
 #include <stdio.h>
 
+/* Only the contents of the storage can rule out a restart. A lack of access can pass: until a volume is mounted, its
+ * mount point is read-only or belongs to root, and until the user database answers, this worker has the wrong user. */
 static int exit_code_of_storage(int rc)
 {
     switch (rc) {
-    case -EACCES:
-    case -EPERM:
-    case -EROFS:
-        return WORKER_EXIT_PERMISSION;
     case OC_ECORRUPT:
     case OC_EVERSION:
     case OC_ECONFLICT:
@@ -33,14 +32,14 @@ static const char *find_advice(int rc)
         return ". Without its old data this server must not vote. Only if the other members have a leader, move the "
                "directory aside and start this server, which the leader then adds again. Otherwise keep the directory, "
                "which may have the only copy of some blocks, and start the other members. If they cannot form a "
-               "quorum, follow docs/emergencies.md#permanent-quorum-loss";
+               "quorum, follow " MANUAL_DIR "emergencies.md#permanent-quorum-loss";
     case -EACCES:
     case -EPERM:
-        return ". All of it must belong to the user of this process. For the package's service, that is op-conductor. "
-               "In a container, set fsGroup, or run it as the owner of the volume";
+        return ". All of it must belong to the user of this process, and its volume must be mounted. For the package's "
+               "service, that user is op-conductor. In a container, set fsGroup, or run it as the owner of the volume";
     case -EROFS:
         return ". The kernel may have remounted the file system read-only after a disk error: check dmesg. "
-               "Otherwise, if a service runs this, add the directory to its ReadWritePaths=";
+               "Otherwise check that the volume is mounted, and that a service has the directory in ReadWritePaths=";
     default:
         return "";
     }

@@ -107,8 +107,9 @@ int main(int argc, char **argv)
     /* The credentials must be derived before the sandbox is entered, because OpenSSL may read its configuration
      * file. */
     credentials_init(&app.credentials, &app.config);
+    /* A renewal replaces the certificate and the key one after the other, so they may match in a moment. */
     if (rpc_tls_load_initial(&app) < 0)
-        return WORKER_EXIT_CONFIG;
+        return WORKER_EXIT_TRY_LATER;
     app.worker.apply_settings = rpcd_apply_settings;
     app.worker.ctx = &app;
     int reserve_fd = loop_open_reserve();

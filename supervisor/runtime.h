@@ -10,7 +10,7 @@
  *   0         an operator stopped the supervisor
  *   77 or 78  a worker exited with that code (missing permission or bad configuration), which a restart cannot fix
  *   75        the supervisor and a worker come from different builds, which a restart may fix
- *   1         any other failure
+ *   1         any other failure, including every condition that can pass by itself
  */
 int runtime_run(struct options *opts, const struct config_file *config, struct output *out);
 

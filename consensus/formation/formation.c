@@ -7,6 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/worker/worker.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 #define PERIOD_MS 100
@@ -59,7 +60,9 @@ static void restart_with_empty_storage(struct core *core)
         formation_report(core, core->config.common.server_id,
                          "restarts with empty storage, because the other members are in a different cluster. Its old "
                          "storage directory now ends in " STORAGE_ASIDE_SUFFIX);
-    core_exit(core, rc != 0 ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
+    /* The storage is open, so these errors come from how it was set up. Others, such as a full disk, can pass. */
+    const bool is_final = rc == -EACCES || rc == -EPERM || rc == -EBUSY || rc == -EXDEV;
+    core_exit(core, is_final ? WORKER_EXIT_CONFIG : WORKER_EXIT_TRY_LATER);
 }
 
 /* Sets ret_why to say that this server forms no cluster because it was a member of one before. The text names the file

@@ -88,7 +88,7 @@ static int read_config(enum proc_role role, void *ret_config, size_t config_byte
                     (unsigned long long)file_bytes, config_bytes);
     rc = fd_pread_all(WORKER_FD_CONFIG, ret_config, config_bytes, 0);
     if (rc < 0)
-        return fail(role, WORKER_EXIT_CONFIG, "cannot read the configuration: %s", err_text(rc));
+        return fail(role, WORKER_EXIT_TRY_LATER, "cannot read the configuration: %s", err_text(rc));
     return 0;
 }
 

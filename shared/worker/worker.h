@@ -16,7 +16,8 @@
 #define WORKER_FD_CERTIFICATES 5 /* Only consensus receives this fd, and only with mTLS. */
 
 /* The workers' exit codes. The supervisor does not restart a worker after codes 77 to 79, because a restart cannot fix
- * those failures. */
+ * those failures. After 77 or 78, systemd does not restart the conductor either, so these two are only for conditions
+ * that cannot pass without an operator. */
 enum worker_exit {
     WORKER_EXIT_OK = 0,
     WORKER_EXIT_INTERNAL = 70,

@@ -163,7 +163,7 @@ static void fail_start(struct child *c, uint64_t now_ns, int rc, const char *err
     child_output_close(&c->log);
     snprintf(c->reason, sizeof c->reason, "%s", error);
     if (no_program && is_final(c, -rc, 0, 0)) {
-        c->exit_code = WORKER_EXIT_CONFIG;
+        c->exit_code = WORKER_EXIT_TRY_LATER; /* An upgrade may be replacing the program. */
         c->exit_signal = 0;
         child_event(c, now_ns, LIFE_EV_GIVE_UP);
         return;
