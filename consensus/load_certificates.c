@@ -99,22 +99,21 @@ static bool load_install(struct load *l)
         return false;
     if (n->core.peers != NULL && !peers_check_renewal(n->core.peers, l->certificates, l->error, sizeof l->error))
         return false;
-    const char *problem = certificates_check_time(l->certificates, now_s);
-    if (problem != NULL && n->certificate_expires_s > now_s) {
+    const struct tls_validity *valid = certificates_validity(l->certificates);
+    const char *problem = tls_validity_check(valid, now_s);
+    if (problem != NULL && n->certificate.expire_s > now_s) {
         snprintf(l->error, sizeof l->error, "%s", problem);
         return false;
     }
-    n->expires_with_ca = certificates_expire_with_ca(l->certificates);
-    int64_t days = (certificates_expire_s(l->certificates) - now_s) / TLS_DAY_S;
     /* An expired or not yet valid certificate is accepted only if the worker has no unexpired one. The worker then uses
      * it until it is renewed. */
     if (problem != NULL)
         LOG_ERROR("Other conductors will reject this node's mTLS certificate", LOG_S("reason", problem));
-    else if (tls_needs_renewal(certificates_expire_s(l->certificates), now_s))
-        LOG_WARN(n->expires_with_ca ? "The CA of the certificate expires soon: rotate the CA"
-                                    : "The certificate expires soon: renew it",
-                 LOG_I("days", days));
-    n->certificate_expires_s = certificates_expire_s(l->certificates);
+    else if (tls_needs_renewal(valid->expire_s, valid->renewal_s, now_s))
+        LOG_WARN(valid->is_ca_due_first ? "The CA of the certificate expires soon: rotate the CA"
+                                        : "The certificate expires soon: renew it",
+                 LOG_I("days", (valid->expire_s - now_s) / TLS_DAY_S));
+    n->certificate = *valid;
     /* Every reload sends the files again, even if they are unchanged. The digest avoids reinstalling them, because
      * installing certificates replaces all peer connections, which can lose the forwarded calls on them. */
     if (n->core.peers != NULL && memcmp(n->certificates_digest, l->digest, sizeof l->digest) != 0) {

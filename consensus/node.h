@@ -17,6 +17,7 @@
 #include "consensus/silent_supervisor.h"
 #include "consensus/transfer/last_block.h"
 #include "consensus/transfer/transfer_leadership.h"
+#include "shared/tls/own_certificate.h"
 #include "shared/worker/worker.h"
 
 #include <stdbool.h>
@@ -63,8 +64,7 @@ struct node {
     bool has_member_mark; /* This process has tried to create the NAME.joined file (was_member_file.h). */
 
     /* Written by load_certificates.c. */
-    int64_t certificate_expires_s;   /* The expiry of the mTLS certificate in Unix time, or 0 without TLS. */
-    bool expires_with_ca;            /* That is also when a CA in its chain expires. */
+    struct tls_validity certificate; /* The validity of the mTLS certificate and its CAs. All zero without TLS. */
     uint8_t certificates_digest[32]; /* The SHA-256 of the certificate files in use. */
 
     /* Written by node_callbacks.c. */

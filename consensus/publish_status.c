@@ -111,6 +111,7 @@ void publish_page(struct node *n)
         page.refused = rewind->verdict.evidence.lost;
     page.recovery = n->rewind.recovery.advice;
     page.marks = block_index_marks(state_block_index(n->core.state));
+    page.lacks_origins = block_index_lacks_origins(state_block_index(n->core.state));
     page.mismatches_total = n->mismatches_total;
     page.chain = *(chain_id_is_known(stored_chain) ? stored_chain : &rewind->chain);
     page.head_position = rewind->head_position;
@@ -128,8 +129,10 @@ void publish_page(struct node *n)
     page.window_bytes = window_bytes(&n->core.state->window);
     page.disk_bytes = storage_disk_bytes(n->core.storage);
     page.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
-    page.certificate_expires_s = (uint64_t)n->certificate_expires_s;
-    page.expires_with_ca = n->expires_with_ca;
+    page.certificate_expires_s = (uint64_t)n->certificate.expire_s;
+    page.expires_with_ca = n->certificate.expires_with_ca;
+    page.certificate_renewal_s = (uint64_t)n->certificate.renewal_s;
+    page.is_ca_due_first = n->certificate.is_ca_due_first;
     page.tls_refused_total = peers_tls_refused_total(n->core.peers);
     page.level = core_level(&n->core);
     page.highest_level = LEVEL_HIGHEST;

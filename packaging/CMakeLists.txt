@@ -42,7 +42,6 @@ if(OC_DEBIAN_PACKAGE)
 
   install(FILES /usr/share/doc/libraft-dev/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright.libraft)
   install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright)
-  # The image includes this directory, but not the manual.
   install(FILES archive/SOURCES.md DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor)
   # All pages, because they link to each other.
   install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)

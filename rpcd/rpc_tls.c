@@ -52,7 +52,7 @@ static void on_check(uv_timer_t *timer)
     /* rpcd keeps running with an invalid certificate, because a local op-node can still commit without TLS. */
     if (problem != NULL)
         LOG_ERROR("Clients refuse the certificate of the RPC port", LOG_S("reason", problem));
-    else if (tls_needs_renewal(port.valid.expire_s, now_s()))
+    else if (tls_needs_renewal(port.valid.expire_s, port.valid.renewal_s, now_s()))
         LOG_WARN("The certificate of the RPC port expires soon: renew it", LOG_I("days", days));
 }
 
@@ -60,6 +60,7 @@ static void serve(struct rpcd *app)
 {
     http_server_set_tls(app->rpc_server, port.context);
     app->status.rpc_certificate_expires_s = (uint64_t)port.valid.expire_s;
+    app->status.rpc_certificate_renewal_s = (uint64_t)port.valid.renewal_s;
     if (port.context != NULL)
         uv_timer_start(&port.check, on_check, 0, CHECK_PERIOD_MS);
 }

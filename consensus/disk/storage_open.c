@@ -4,6 +4,7 @@
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/manual.h"
 #include "shared/config/worker_config.h"
 
 #include <dirent.h>
@@ -151,7 +152,7 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
             return storage_report(s, OC_ECONFLICT,
                                   "%s is the storage of the Go op-conductor (" GO_LOG_FILE
                                   "), whose cluster needs these files for its quorum. "
-                                  "To run beside it, with another --raft.storage.dir, follow docs/migrate.md",
+                                  "To run beside it, with another --raft.storage.dir, follow " MANUAL_DIR "migrate.md",
                                   s->dir);
         if (has_data || foreign[0] != 0)
             return storage_report(s, OC_ECONFLICT,

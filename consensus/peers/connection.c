@@ -52,7 +52,10 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
 {
     const struct member *m = identity_find_name(&p->membership, h->name);
     if (h->raft_id == p->self.raft_id) {
-        snprintf(text, text_size, "this is server %s itself", p->self.name);
+        snprintf(
+            text, text_size,
+            "another member's address leads to server %s itself: check whether the members' addresses have changed",
+            p->self.name);
         return false;
     }
     if (h->lacks_proof) {

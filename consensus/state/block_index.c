@@ -189,6 +189,13 @@ const struct epoch *block_index_epoch_of(const struct block_index *index, uint64
     return count > 0 && block_index_hash(index, number) != NULL ? series_at(&index->epochs, count - 1) : NULL;
 }
 
+bool block_index_lacks_origins(const struct block_index *index)
+{
+    const struct epoch *e = block_index_recent_epoch(index, 0);
+    return e != NULL && block_id_equal(&e->origin, &(struct block_id){0}) &&
+           index->head.number > max_u64(e->first, block_index_first(index));
+}
+
 const struct epoch *block_index_epoch_by_origin(const struct block_index *index, const struct block_id *origin)
 {
     const struct epoch *e = block_index_recent_epoch(index, 0);

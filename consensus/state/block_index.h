@@ -72,6 +72,9 @@ const struct epoch *block_index_epoch_of(const struct block_index *index, uint64
 const struct epoch *block_index_recent_epoch(const struct block_index *index, size_t back);
 /* Returns the epoch with this L1 origin, or NULL if it is not among the newest ORIGINS_DEPTH_MAX epochs. */
 const struct epoch *block_index_epoch_by_origin(const struct block_index *index, const struct block_id *origin);
+/* Returns whether the two newest indexed blocks both lack an L1 origin, which means that the chain's L1 attributes
+ * deposits are unreadable. One such block proves nothing, because an adopted head has no payload. */
+bool block_index_lacks_origins(const struct block_index *index);
 /* Returns why the block was discarded. Returns REWIND_NONE if the block is part of the chain, or if the index has no
  * record that it was discarded. */
 enum rewind_reason block_index_discard_reason(const struct block_index *index, const struct block_id *block);

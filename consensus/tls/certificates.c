@@ -214,19 +214,9 @@ void certificates_free(struct certificates *c)
     free(c);
 }
 
-int64_t certificates_expire_s(const struct certificates *c)
+const struct tls_validity *certificates_validity(const struct certificates *c)
 {
-    return c->valid.expire_s;
-}
-
-bool certificates_expire_with_ca(const struct certificates *c)
-{
-    return c->valid.expires_with_ca;
-}
-
-const char *certificates_check_time(const struct certificates *c, int64_t now_s)
-{
-    return tls_validity_check(&c->valid, now_s);
+    return &c->valid;
 }
 
 SSL_CTX *certificates_context(const struct certificates *c)

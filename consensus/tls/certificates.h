@@ -23,19 +23,15 @@ struct pem_text {
 };
 
 /* Loads the certificates, and rejects any that the other conductors would reject, except for their validity period (see
- * certificates_check_time). On failure, returns NULL with a message in `error`. The function is slow if there are many
+ * certificates_validity). On failure, returns NULL with a message in `error`. The function is slow if there are many
  * CAs, and may run in any thread. */
 struct certificates *certificates_new(const struct pem_text *pem, const char *server_name,
                                       char error[CERTIFICATES_ERROR_SIZE]);
 /* Frees the certificates, which may be NULL. Open connections hold their own references, and stay usable. */
 void certificates_free(struct certificates *c);
 
-/* Returns the earliest expiry in this server's certificate chain, including the CA, as Unix time. */
-int64_t certificates_expire_s(const struct certificates *c);
-/* Returns whether that is when a CA in the chain expires. */
-bool certificates_expire_with_ca(const struct certificates *c);
-/* Returns NULL if this server's whole certificate chain is valid at now_s, or else a description of the problem. */
-const char *certificates_check_time(const struct certificates *c, int64_t now_s);
+/* Returns the validity of this server's whole certificate chain, including the CA. */
+const struct tls_validity *certificates_validity(const struct certificates *c);
 
 SSL_CTX *certificates_context(const struct certificates *c);
 

@@ -59,7 +59,8 @@ groups:
 ## Rules
 
 An alert fires once its condition has held for the `for` duration, and its name links to its runbook. Names with a
-colon are recording rules, which the rule file explains.
+colon are recording rules, which the rule file explains. The annotation `runbook` is the runbook's path in the
+source tree, and `runbook_file` is its path on a conductor's host or in its container.
 
 | Alert | Severity | `for` | Condition |
 |---|---|---|---|"""

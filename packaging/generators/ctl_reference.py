@@ -64,7 +64,7 @@ def markdown_parts(general: Help, commands: dict[str, Help]) -> Iterator[str]:
         if page.rows("Options"):
             yield markdown_options(page)
         yield f"Examples:\n\n```sh\n{page.sections['Examples']}\n```"
-        target = posixpath.relpath(page.sections["Manual"], "docs/reference")
+        target = posixpath.relpath(page.sections["Manual"], "/usr/share/doc/op-conductor/reference")
         yield f"See [{posixpath.basename(target).partition('#')[0]}]({target})."
 
 

@@ -1,4 +1,5 @@
-# Alerts on the metrics of op-conductor (docs/reference/metrics.md). The runbook annotation of each alert points into the manual.
+# Alerts on the metrics of op-conductor (docs/reference/metrics.md). Each alert names its runbook twice: the annotation runbook is the
+# path in the source tree, and runbook_file is the path on a conductor's host.
 #
 # Scrape each cluster under its own job, at least every 30 s. "critical" means that users are affected or are about to be.
 # Planned work raises no fault alert. docs/reference/alerts.md explains both rules.
@@ -60,6 +61,7 @@ groups:
           summary: "No conductor of {{ $labels.job }} can be scraped"
           description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
           runbook: docs/runbooks.md#opconductorclusterdown
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorclusterdown
 
       - alert: OpConductorHalted
         expr: job:op_conductor_halted
@@ -69,6 +71,7 @@ groups:
           summary: "The chain of {{ $labels.job }} is halted"
           description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
           runbook: docs/runbooks.md#opconductorhalted
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhalted
 
       # A drained or removed node may be down for 30 minutes. A drained one still counts towards the quorum.
       - alert: OpConductorGone
@@ -79,6 +82,7 @@ groups:
           summary: "{{ $labels.instance }} cannot be scraped"
           description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
           runbook: docs/runbooks.md#opconductorgone
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgone
 
       # The followers vouch for a leader that Prometheus cannot scrape.
       - alert: OpConductorNoLeader
@@ -89,6 +93,7 @@ groups:
           summary: "Cluster {{ $labels.job }} has no leader"
           description: "No block can be committed. An election takes about a second, so quorum is probably lost."
           runbook: docs/runbooks.md#opconductornoleader
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoleader
 
       - alert: OpConductorTwoLeaders
         expr: sum by (job) (op_conductor_leader) > 1
@@ -98,6 +103,7 @@ groups:
           summary: "Cluster {{ $labels.job }} reports {{ $value }} leaders"
           description: "The job scrapes two clusters, which may be a split brain, or several consecutive scrapes coincided with leadership transfers."
           runbook: docs/runbooks.md#opconductortwoleaders
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwoleaders
 
       - alert: OpConductorNobodySequences
         expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
@@ -107,6 +113,7 @@ groups:
           summary: "Cluster {{ $labels.job }} has no active sequencer"
           description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
           runbook: docs/runbooks.md#opconductornobodysequences
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
 
       - alert: OpConductorTwoSequence
         expr: sum by (job) (op_conductor_sequencing) > 1
@@ -116,6 +123,7 @@ groups:
           summary: "Cluster {{ $labels.job }} has {{ $value }} active sequencers"
           description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
           runbook: docs/runbooks.md#opconductortwosequence
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwosequence
 
       # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
       - alert: OpConductorHeadStandsStill
@@ -126,6 +134,7 @@ groups:
           summary: "The chain of {{ $labels.job }} is stalled"
           description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
           runbook: docs/runbooks.md#opconductorheadstandsstill
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorheadstandsstill
 
       - alert: OpConductorBlocksNotPublished
         expr: max by (job) (op_conductor_blocks_not_published) == 1
@@ -135,6 +144,7 @@ groups:
           summary: "The blocks of {{ $labels.job }} are not published"
           description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
           runbook: docs/runbooks.md#opconductorblocksnotpublished
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblocksnotpublished
 
       - alert: OpConductorGossipMissing
         expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1 unless on (job, instance) instance:op_conductor_maintenance
@@ -144,6 +154,7 @@ groups:
           summary: "op-node on {{ $labels.instance }} receives no blocks by gossip"
           description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
           runbook: docs/runbooks.md#opconductorgossipmissing
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgossipmissing
 
       - alert: OpConductorPublishingSuspected
         expr: op_conductor_publishing_suspected == 1 unless on (job) op_conductor_blocks_not_published == 1
@@ -152,6 +163,7 @@ groups:
           summary: "{{ $labels.instance }} is suspected of not publishing its blocks"
           description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
           runbook: docs/runbooks.md#opconductorpublishingsuspected
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpublishingsuspected
 
       - alert: OpConductorEmptyBlocks
         expr: max by (job) (op_conductor_empty_blocks) > 0
@@ -161,6 +173,7 @@ groups:
           summary: "The leader of {{ $labels.job }} builds empty blocks"
           description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
           runbook: docs/runbooks.md#opconductoremptyblocks
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoremptyblocks
 
       - alert: OpConductorFutureBlocks
         expr: increase(op_conductor_future_blocks_rejected_total[10m]) > 0
@@ -169,6 +182,7 @@ groups:
           summary: "{{ $labels.instance }} rejected blocks with future timestamps"
           description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
           runbook: docs/runbooks.md#opconductorfutureblocks
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorfutureblocks
 
       - alert: OpConductorSafeHeadStandsStill
         expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance
@@ -178,6 +192,7 @@ groups:
           summary: "The safe head of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its unsafe head"
           description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
           runbook: docs/runbooks.md#opconductorsafeheadstandsstill
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsafeheadstandsstill
 
       - alert: OpConductorBelowSafeMark
         expr: op_conductor_node_below_safe_mark_seconds > 0 unless on (job, instance) instance:op_conductor_maintenance
@@ -187,6 +202,7 @@ groups:
           summary: "The safe head of {{ $labels.instance }} stays below the safe mark"
           description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
           runbook: docs/runbooks.md#opconductorbelowsafemark
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbelowsafemark
 
       - alert: OpConductorL1StandsStill
         expr: op_conductor_node_l1_lag_seconds > 180 unless on (job, instance) instance:op_conductor_maintenance
@@ -196,6 +212,7 @@ groups:
           summary: "The L1 head of op-node on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
           runbook: docs/runbooks.md#opconductorl1standsstill
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1standsstill
 
       - alert: OpConductorSequencerDrift
         expr: op_conductor_node_l1_lag_seconds > 900 and op_conductor_sequencing == 1
@@ -205,6 +222,7 @@ groups:
           summary: "The L1 head of sequencer {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
           runbook: docs/runbooks.md#opconductorsequencerdrift
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencerdrift
 
       - alert: OpConductorForked
         expr: max by (job) (op_conductor_forked_members) > 0
@@ -214,6 +232,7 @@ groups:
           summary: "The op-nodes of {{ $labels.job }} are on different forks"
           description: "The cause can be an invalid block, or an L1 reorg that some op-nodes have not seen. `conductorctl doctor` names the nodes."
           runbook: docs/runbooks.md#opconductorforked
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforked
 
       - alert: OpConductorUnsafeReorg
         expr: max by (job) (increase(op_conductor_rewinds_total[10m])) > 0
@@ -222,6 +241,7 @@ groups:
           summary: "Unsafe reorg: cluster {{ $labels.job }} discarded committed blocks"
           description: "The chain continues from an older block. The log line `Gave up blocks of the unsafe chain` and `conductorctl events` show the blocks and the reason."
           runbook: docs/runbooks.md#opconductorunsafereorg
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunsafereorg
 
       - alert: OpConductorBlockRefused
         expr: max by (job) (op_conductor_refused_block_number) > 0
@@ -230,6 +250,7 @@ groups:
           summary: "Most op-nodes of {{ $labels.job }} reject block {{ $value }}"
           description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
           runbook: docs/runbooks.md#opconductorblockrefused
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblockrefused
 
       - alert: OpConductorReorgUnproven
         expr: max by (job) (op_conductor_unproven_reorg) > 0
@@ -238,6 +259,7 @@ groups:
           summary: "The chain of {{ $labels.job }} is stalled by an unconfirmed L1 reorg"
           description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
           runbook: docs/runbooks.md#opconductorreorgunproven
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorreorgunproven
 
       - alert: OpConductorOnOrphanedBlocks
         expr: max by (job) (op_conductor_node_on_orphaned_blocks unless op_conductor_replica == 1) > 0
@@ -247,6 +269,7 @@ groups:
           summary: "The clients of {{ $labels.job }} stay on blocks that an L1 reorg has orphaned"
           description: "The chain cannot continue until a client rewinds. `conductorctl doctor` names the last valid block."
           runbook: docs/runbooks.md#opconductoronorphanedblocks
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoronorphanedblocks
 
       - alert: OpConductorStateMismatch
         expr: op_conductor_state_mismatches_total > 0
@@ -255,6 +278,7 @@ groups:
           summary: "The replicated state of {{ $labels.instance }} failed a consistency check"
           description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
           runbook: docs/runbooks.md#opconductorstatemismatch
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstatemismatch
 
       - alert: OpConductorL1EndpointUseless
         expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
@@ -264,6 +288,7 @@ groups:
           summary: "The L1 endpoint of {{ $labels.instance }} is unusable (state: {{ $labels.state }})"
           description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
           runbook: docs/runbooks.md#opconductorl1endpointuseless
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointuseless
 
       - alert: OpConductorL1EndpointBehind
         expr: op_conductor_l1_endpoint_lag_blocks > 5 unless op_conductor_l1_endpoint_lag_seconds <= 30
@@ -273,6 +298,7 @@ groups:
           summary: "The L1 endpoint of {{ $labels.instance }} is {{ $value }} blocks behind"
           description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
           runbook: docs/runbooks.md#opconductorl1endpointbehind
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
 
       - alert: OpConductorKeptBlocksCapped
         expr: op_conductor_kept_capped == 1
@@ -282,6 +308,7 @@ groups:
           summary: "{{ $labels.instance }} has reached its payload retention cap"
           description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
           runbook: docs/runbooks.md#opconductorkeptblockscapped
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorkeptblockscapped
 
       - alert: OpConductorNoSpare
         expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted_or_catching_up
@@ -291,6 +318,7 @@ groups:
           summary: "Cluster {{ $labels.job }} has no ready failover target"
           description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
           runbook: docs/runbooks.md#opconductornospare
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornospare
 
       - alert: OpConductorUnhealthy
         expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted_or_catching_up unless on (job, instance) instance:op_conductor_maintenance
@@ -300,6 +328,7 @@ groups:
           summary: "op-node on {{ $labels.instance }} is unhealthy"
           description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
           runbook: docs/runbooks.md#opconductorunhealthy
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunhealthy
 
       - alert: OpConductorPeerLost
         expr: instance_server:op_conductor_silence_seconds > 5 unless (instance_server:op_conductor_silence_seconds < 1800 and op_conductor_peer_drained == 1) unless on (job, instance) op_conductor_removed == 1
@@ -309,6 +338,7 @@ groups:
           summary: "Member {{ $labels.server }} has been unreachable from {{ $labels.instance }} for {{ $value | humanizeDuration }}"
           description: "The member is down, or there is a network partition. Another failure may lose quorum."
           runbook: docs/runbooks.md#opconductorpeerlost
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpeerlost
 
       # A failover hides this fault from users. If there is none, the alerts about the chain page.
       - alert: OpConductorWorkerDown
@@ -319,6 +349,7 @@ groups:
           summary: "Process {{ $labels.worker }} on {{ $labels.instance }} is down"
           description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
           runbook: docs/runbooks.md#opconductorworkerdown
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerdown
 
       # Releases up to 0.2.0 count only restarts, including requested ones.
       - alert: OpConductorWorkerRestarted
@@ -328,6 +359,7 @@ groups:
           summary: "Process {{ $labels.worker }} on {{ $labels.instance }} exited and was restarted"
           description: "`conductorctl events` shows the exit reason and the last output."
           runbook: docs/runbooks.md#opconductorworkerrestarted
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerrestarted
 
       - alert: OpConductorLeadershipUnsettled
         expr: changes(op_conductor_raft_term[10m]) > 3 unless on (job) job:op_conductor_failovers:increase10m <= 3
@@ -336,6 +368,7 @@ groups:
           summary: "{{ $labels.instance }} saw {{ $value }} Raft term changes in ten minutes"
           description: "Leadership is flapping. Likely causes are packet loss, a slow disk, CPU saturation, or an election timeout that is too short for the network."
           runbook: docs/runbooks.md#opconductorleadershipunsettled
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorleadershipunsettled
 
       - alert: OpConductorCommitsFail
         expr: increase(op_conductor_commits_failed_total[5m]) > 3 unless on (job) max_over_time(job:op_conductor_halted[5m])
@@ -344,6 +377,7 @@ groups:
           summary: "{{ $value | humanize }} commits failed on {{ $labels.instance }} in five minutes"
           description: "The log line `Commit failed` names each block and the reason."
           runbook: docs/runbooks.md#opconductorcommitsfail
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsfail
 
       - alert: OpConductorCommitsSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(op_conductor_commit_duration_seconds_bucket[5m]))) > 0.25
@@ -353,6 +387,7 @@ groups:
           summary: "The p99 commit latency of {{ $labels.job }} is {{ $value | humanizeDuration }}"
           description: "op-node times out after one second. op_conductor_commit_stage_duration_seconds shows the latency of each stage."
           runbook: docs/runbooks.md#opconductorcommitsslow
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsslow
 
       - alert: OpConductorDiskBehind
         expr: op_conductor_raft_last_index - op_conductor_raft_durable_index > 8
@@ -362,6 +397,7 @@ groups:
           summary: "The disk of {{ $labels.instance }} is {{ $value }} Raft entries behind"
           description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
           runbook: docs/runbooks.md#opconductordiskbehind
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskbehind
 
       - alert: OpConductorNoSnapshot
         expr: changes(op_conductor_raft_snapshot_index[5m]) == 0 and op_conductor_raft_applied_index > op_conductor_raft_snapshot_index
@@ -371,34 +407,49 @@ groups:
           summary: "{{ $labels.instance }} has written no Raft snapshot for ten minutes"
           description: "The Raft log grows without snapshots. On a full disk, the node stops storing blocks once its preallocated log files fill up, which can stall the chain. The log line `Cannot write a snapshot now` gives the reason."
           runbook: docs/runbooks.md#opconductornosnapshot
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornosnapshot
 
+      # A short-lived certificate is due later than 14 days before its expiry. Releases up to 0.3.0 have no renewal metric.
       - alert: OpConductorCertificateExpires
-        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 14 * 86400
+        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 14 * 86400 unless op_conductor_certificate_renewal_timestamp_seconds > time()
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "The mTLS certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
           description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
           runbook: docs/runbooks.md#opconductorcertificateexpires
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpires
 
       - alert: OpConductorRpcCertificateExpires
-        expr: 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 14 * 86400
+        expr: 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 14 * 86400 unless op_conductor_rpc_certificate_renewal_timestamp_seconds > time()
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "The RPC certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
           description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
           runbook: docs/runbooks.md#opconductorrpccertificateexpires
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrpccertificateexpires
 
       # The certificates of a cluster are usually issued together, so they also expire together.
       - alert: OpConductorCertificateExpiryImminent
-        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 6 * 3600 or 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 6 * 3600
+        expr: (0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 6 * 3600 unless op_conductor_certificate_renewal_timestamp_seconds > time()) or (0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 6 * 3600 unless op_conductor_rpc_certificate_renewal_timestamp_seconds > time())
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "A certificate of {{ $labels.instance }} is valid only until {{ $value | humanizeTimestamp }}"
           description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
           runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
+
+      - alert: OpConductorCertificateUnusable
+        expr: op_conductor_certificates_refused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate files of {{ $labels.instance }} cannot be used"
+          description: "The conductor still uses the previous certificates, but a restart would fail. Its log says what is wrong with the files."
+          runbook: docs/runbooks.md#opconductorcertificateunusable
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateunusable
 
       - alert: OpConductorNoFlashblocks
         expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis unless on (job) job:op_conductor_shadowing
@@ -408,6 +459,7 @@ groups:
           summary: "Leader {{ $labels.instance }} is not relaying flashblocks"
           description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
           runbook: docs/runbooks.md#opconductornoflashblocks
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoflashblocks
 
       - alert: OpConductorFlashblocksSourceDown
         expr: op_conductor_flashblocks_source_down == 1 unless on (job, instance) instance:op_conductor_maintenance
@@ -417,6 +469,7 @@ groups:
           summary: "{{ $labels.instance }} is disconnected from its flashblocks source"
           description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
           runbook: docs/runbooks.md#opconductorflashblockssourcedown
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorflashblockssourcedown
 
       - alert: OpConductorPaused
         expr: op_conductor_paused == 1 unless on (job) job:op_conductor_halted
@@ -426,6 +479,7 @@ groups:
           summary: "{{ $labels.instance }} has been paused for 30 minutes"
           description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
           runbook: docs/runbooks.md#opconductorpaused
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpaused
 
       - alert: OpConductorDrained
         expr: op_conductor_drained == 1
@@ -435,6 +489,7 @@ groups:
           summary: "{{ $labels.instance }} has been drained for two hours"
           description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
           runbook: docs/runbooks.md#opconductordrained
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordrained
 
       - alert: OpConductorStopped
         expr: op_conductor_stopped == 1
@@ -444,6 +499,7 @@ groups:
           summary: "{{ $labels.instance }} was stopped by conductor_stop"
           description: "The node still votes, but will not sequence until its service is restarted."
           runbook: docs/runbooks.md#opconductorstopped
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstopped
 
       - alert: OpConductorNodeStopped
         expr: op_conductor_node_stopped == 1 unless op_conductor_drained == 1
@@ -453,6 +509,7 @@ groups:
           summary: "op-node on {{ $labels.instance }} has been stopped for 30 minutes"
           description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
           runbook: docs/runbooks.md#opconductornodestopped
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornodestopped
 
       - alert: OpConductorOverridden
         expr: op_conductor_leader_overridden == 1
@@ -462,6 +519,7 @@ groups:
           summary: "A leader override is active on {{ $labels.instance }}"
           description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
           runbook: docs/runbooks.md#opconductoroverridden
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoroverridden
 
       - alert: OpConductorVersionsDiffer
         expr: count by (job) (count by (job, version) (op_conductor_info)) > 1
@@ -471,6 +529,7 @@ groups:
           summary: "Cluster {{ $labels.job }} runs {{ $value }} versions of op-conductor"
           description: "A rolling upgrade or rollback may be unfinished."
           runbook: docs/runbooks.md#opconductorversionsdiffer
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorversionsdiffer
 
       - alert: OpConductorLogLost
         expr: increase(op_conductor_log_lines_dropped_total[10m]) > 0
@@ -479,3 +538,4 @@ groups:
           summary: "{{ $labels.instance }} dropped log lines"
           description: "The log collector reads too slowly, and the conductor drops lines instead of blocking."
           runbook: docs/runbooks.md#opconductorloglost
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglost

@@ -4,6 +4,7 @@
 
 #include "rpcd/ctl/command_lookup.h"
 #include "rpcd/ctl/option_table.h"
+#include "shared/base/manual.h"
 #include "shared/base/wrap.h"
 
 #include <string.h>
@@ -108,7 +109,7 @@ static void print_command_help(FILE *out, const struct command *c)
     print_command_options(out, c, false);
     print_command_options(out, c, true);
     print_section(out, "Examples", c->examples);
-    fprintf(out, "\nManual:\n  docs/%s\n", c->manual);
+    fprintf(out, "\nManual:\n  " MANUAL_DIR "%s\n", c->manual);
 }
 
 void command_print_help(FILE *out, const char *topic)

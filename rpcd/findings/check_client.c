@@ -1,6 +1,7 @@
 /* Checks the kind of consensus client, and the faults that keep it from importing blocks. */
 #include "rpcd/findings/findings.h"
 
+#include "shared/base/manual.h"
 #include "shared/config/jwt_secret.h"
 
 #include <inttypes.h>
@@ -18,11 +19,13 @@ static void check_kind(struct doctor_report *r, const struct conductor_status *s
     const struct client *client = client_of(s->client.kind);
     if (s->client.is_supernode)
         doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_LIMITED,
-                   "let op-node sequence, and point its --l2.follow.source at the supernode: see docs/clients.md",
+                   "let op-node sequence, and point its --l2.follow.source at the supernode: see " MANUAL_DIR
+                   "clients.md",
                    "the client is op-supernode, which is not supported as a sequencer. If it invalidates a block, the "
                    "conductor restores that block again and again, and the chain stalls");
     else if (s->client.kind == CLIENT_UNKNOWN)
-        doctor_advise(r, FINDING_CLIENT_LIMITED, "if it is listed in docs/clients.md, name it with --node.kind",
+        doctor_advise(r, FINDING_CLIENT_LIMITED,
+                      "if it is listed in " MANUAL_DIR "clients.md, name it with --node.kind",
                       "the kind of client is not known, so the conductor cannot work around its quirks");
     else if (*client->caveat == '\0')
         doctor_pass(r, FINDING_CLIENT_LIMITED, "the client is %s", client->name);
@@ -35,7 +38,7 @@ static void check_kind(struct doctor_report *r, const struct conductor_status *s
                        : "this node can drop out until you restart the client");
     else
         doctor_advise(r, FINDING_CLIENT_LIMITED,
-                      "the conductor restarts it in that case. docs/clients.md says which guarantees hold",
+                      "the conductor restarts it in that case. " MANUAL_DIR "clients.md says which guarantees hold",
                       "the client is %s: %s", client->name, client->caveat);
 }
 
@@ -96,14 +99,15 @@ static void check_forks(struct doctor_report *r, const struct conductor_status *
         strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
         return;
     if (s->unknown_fork.is_active)
-        doctor_advise(
-            r, FINDING_UNKNOWN_FORK, "upgrade to a release that knows it: see 'Hard forks' in docs/upgrading.md",
-            "this release does not know the hard fork %s, which has been active since %s", s->unknown_fork.name, when);
+        doctor_advise(r, FINDING_UNKNOWN_FORK,
+                      "upgrade to a release that knows it: see 'Hard forks' in " MANUAL_DIR "upgrading.md",
+                      "this release does not know the hard fork %s, which has been active since %s",
+                      s->unknown_fork.name, when);
     else
         doctor_add(
             r, DOCTOR_WARNING, FINDING_UNKNOWN_FORK,
             "upgrade every conductor to a release that knows it, and remove --raft.max-level: "
-            "see 'Hard forks' in docs/upgrading.md",
+            "see 'Hard forks' in " MANUAL_DIR "upgrading.md",
             "op-node schedules the hard fork %s for %s. This release does not know it, so the chain may stall there",
             s->unknown_fork.name, when);
 }
@@ -181,12 +185,13 @@ static void check_orphaned_blocks(struct doctor_report *r, const struct conducto
     if (!client_needs_manual_rewind(s->client.kind))
         snprintf(fix, sizeof fix,
                  "the leader rewinds its client automatically. If this persists, stop the clients, back up their "
-                 "execution clients' data, and rewind those to block %" PRIu64 ": see docs/reference/client-details.md",
+                 "execution clients' data, and rewind those to block %" PRIu64 ": see " MANUAL_DIR
+                 "reference/client-details.md",
                  s->last_good.number);
     else
         snprintf(fix, sizeof fix,
                  "%son every node, stop %s, rewind its execution client to block %" PRIu64 " (0x%" PRIx64
-                 "), and start it again. A restart alone does not help. See 'Client on orphaned blocks' in "
+                 "), and start it again. A restart alone does not help. See 'Client on orphaned blocks' in " MANUAL_DIR
                  "emergencies.md",
                  s->is_paused
                      ? "a paused conductor does not stop its sequencer, so run conductorctl unpause --all. Then, "

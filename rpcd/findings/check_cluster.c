@@ -5,6 +5,7 @@
 #include "rpcd/findings/findings.h"
 #include "rpcd/findings/stale_view.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/manual.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
@@ -21,7 +22,7 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
                    "start the missing voters, or repair the network between them. Unless it is halted, the chain then "
                    "continues by itself. If they are running, run conductorctl members on one of them: this node may "
                    "be partitioned, or may have been removed while it was down. If the chain cannot wait, or their "
-                   "disks are lost, see emergencies.md",
+                   "disks are lost, see " MANUAL_DIR "emergencies.md",
                    "no quorum: this node reaches %u of %u voters%s and needs %u, so no block can be committed here",
                    working, voters, condition, s->quorum);
     else if (working == s->quorum && working < voters)
@@ -122,7 +123,8 @@ static void check_first_commit(struct doctor_report *r, const struct conductor_s
         doctor_add(
             r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
             "if another conductor runs this chain, restart every conductor of this cluster with --shadow.go-rpc or "
-            "--paused, and see migrate.md. Otherwise give that op-node --conductor.enabled and this cluster's address, "
+            "--paused, and see " MANUAL_DIR
+            "migrate.md. Otherwise give that op-node --conductor.enabled and this cluster's address, "
             "or stop its sequencer with admin_stopSequencer. Then run conductorctl unpause --all",
             "%s builds blocks, but this cluster has committed none. Its op-node commits to another conductor or "
             "to none, or this cluster rejects its blocks",
@@ -130,7 +132,7 @@ static void check_first_commit(struct doctor_report *r, const struct conductor_s
     else if (waits_in_vain_for_a_commit(s))
         doctor_add(r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
                    "op-node's log shows why its commits fail. Give it this conductor's address, and its token if "
-                   "--rpc.jwt-secret is set: see access.md",
+                   "--rpc.jwt-secret is set: see " MANUAL_DIR "access.md",
                    "%s leads, but its sequencer builds no blocks, and has committed none to this cluster", s->node);
 }
 
@@ -191,7 +193,7 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
      * low until then. */
     else if (m->level == 0 && s->level < s->highest_level && s->has_leader)
         doctor_add(r, DOCTOR_WARNING, FINDING_FEATURE_LEVEL,
-                   "start that node. docs/reference/releases.md lists what each level adds",
+                   "start that node. " MANUAL_DIR "reference/releases.md lists what each level adds",
                    "%s has not announced its feature level, so the cluster stays at level %" PRIu64 " of %" PRIu64,
                    m->id, s->level, s->highest_level);
 }

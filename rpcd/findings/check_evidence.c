@@ -2,6 +2,7 @@
  * confirm an L1 reorg. */
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/manual.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -25,7 +26,7 @@ static const char *find_chain_fix(const struct conductor_status *s, const struct
                    "cluster ignores that op-node";
     return "no op-node is known to follow the chain in the Raft storage. Only if you have given that chain up for a "
            "new "
-           "genesis, see 'Reuse hosts from an old cluster' in docs/reference/deployment.md. Otherwise correct "
+           "genesis, see 'Reuse hosts from an old cluster' in " MANUAL_DIR "reference/deployment.md. Otherwise correct "
            "--node.rpc, or op-node's --network or --rollup.config";
 }
 
@@ -132,4 +133,10 @@ void doctor_check_evidence(struct doctor_report *r, const struct conductor_statu
         check_endpoint(r, s, m);
     }
     check_attesting_voters(r, s);
+    if (s->lacks_origins)
+        doctor_add(r, DOCTOR_WARNING, FINDING_L1_ORIGINS_UNREADABLE,
+                   "upgrade to a release that reads this chain's L1 attributes deposit. Until then, raise op-node's "
+                   "--sequencer.l1-confs, so that L1 reorgs rarely reach the chain",
+                   "the L1 origin of this chain's blocks cannot be read. The cluster cannot confirm an L1 reorg, which "
+                   "would stall the chain until an operator acts");
 }

@@ -2,6 +2,7 @@
  * branch. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
+#include "shared/base/manual.h"
 
 #include <inttypes.h>
 
@@ -77,7 +78,7 @@ static void report_fork(struct doctor_report *r, const struct conductor_status *
         doctor_add(r, DOCTOR_ERROR, m->is_leader ? FINDING_LEADER_FORKED : FINDING_MEMBER_FORKED,
                    "if this persists after an L1 reorg, conductorctl timeline shows the block to which the cluster has "
                    "rewound. Rewind that node's execution client to it, because a restart alone does not help. See "
-                   "'Client on orphaned blocks' in emergencies.md",
+                   "'Client on orphaned blocks' in " MANUAL_DIR "emergencies.md",
                    "%s on %s is on another branch than the committed chain", client_of(s->client.kind)->name, m->id);
     else if (m->is_leader)
         doctor_add(r, DOCTOR_ERROR, FINDING_LEADER_FORKED, fix,

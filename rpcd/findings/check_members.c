@@ -2,6 +2,7 @@
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_words.h"
+#include "shared/base/manual.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@ static const char *find_connection_fix(const struct member_status *m)
 {
     const enum reason_code refusal = m->refusal_reason;
     if (refusal == REASON_INCOMPATIBLE_RELEASE)
-        return "upgrade that node: see upgrading.md";
+        return "upgrade that node: see " MANUAL_DIR "upgrading.md";
     if (refusal == REASON_OTHER_CLUSTER)
         return "compare conductorctl status on both nodes. Stop the one whose cluster lacks the chain's newest blocks, "
                "and move its storage directory away";
@@ -22,7 +23,7 @@ static const char *find_connection_fix(const struct member_status *m)
                "address has changed, run conductorctl add-nonvoter";
     return "check that op-conductor is running there, and that the consensus ports are open in both directions. If its "
            "address has changed, or it does not rejoin after losing its storage, run conductorctl add-voter. If mTLS "
-           "fails, run conductorctl invite";
+           "fails, " NEW_CERTIFICATE_TEXT;
 }
 
 void doctor_check_connections(struct doctor_report *r, const struct conductor_status *s)
@@ -127,7 +128,7 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     }
     if (m->refusal_reason != REASON_NONE)
         doctor_add(r, DOCTOR_WARNING, FINDING_PEER_WITHOUT_TLS,
-                   "give both nodes certificates from the same CA (conductorctl invite)",
+                   "give both nodes certificates from the same CA: " NEW_CERTIFICATE_TEXT,
                    "%s is connected without TLS: %s", m->id, m->refusal);
     check_clock(r, s, m);
     if (m->version[0] != '\0' && s->version[0] != '\0' && strcmp(m->version, s->version) != 0)

@@ -1,7 +1,8 @@
 /* Reports a node that is not a member of a cluster, with the fix for each cause. */
 #include "rpcd/findings/findings.h"
+#include "shared/base/manual.h"
 
-#define QUORUM_LOSS "see 'Permanent quorum loss' in emergencies.md"
+#define QUORUM_LOSS "see 'Permanent quorum loss' in " MANUAL_DIR "emergencies.md"
 #define ADD_IT "run conductorctl add-voter NAME ADDRESS on any member"
 
 static const char *const fixes[REASON_COUNT] = {
@@ -24,7 +25,7 @@ static const char *const fixes[REASON_COUNT] = {
     [REASON_DISCOVERING] =
         "wait a few seconds. If this persists, check that the names in --raft.initial-members resolve",
     [REASON_TOO_FEW_MEMBERS] = "start the other initial members, all with the same --raft.initial-members, and open "
-                               "the consensus ports in both directions. If mTLS fails, run conductorctl invite",
+                               "the consensus ports in both directions. If mTLS fails, " NEW_CERTIFICATE_TEXT,
     [REASON_AWAITING_BOOTSTRAP] =
         "wait a few seconds. If this persists, run conductorctl doctor on the other initial members. A former member "
         "agrees to a new cluster only after the file NAME.joined beside its storage directory is deleted",
@@ -34,13 +35,13 @@ static const char *const fixes[REASON_COUNT] = {
         ". If that node is permanently lost, restart this conductor, which still remembers it",
     [REASON_CATCHING_UP] = "wait: it gets its vote when it has replicated the log. If this persists, " ADD_IT,
     [REASON_REMOVED] = "to add it again, " ADD_IT ". Otherwise stop this conductor",
-    [REASON_INCOMPATIBLE_RELEASE] = "run the same release on all nodes: see upgrading.md",
+    [REASON_INCOMPATIBLE_RELEASE] = "run the same release on all nodes: see " MANUAL_DIR "upgrading.md",
     [REASON_OTHER_CLUSTER] =
         "compare conductorctl status here and on the other nodes. If their cluster has the chain's newest blocks, stop "
         "this conductor, move its storage directory away, and start it",
     [REASON_OTHER] =
         "if this persists, look at conductorctl status on the other nodes. If this node's address is wrong or missing "
-        "there, " ADD_IT ". If mTLS fails, run conductorctl invite. If they have no leader, " QUORUM_LOSS,
+        "there, " ADD_IT ". If mTLS fails, " NEW_CERTIFICATE_TEXT ". If they have no leader, " QUORUM_LOSS,
 };
 
 static const char *choose_fix(const struct conductor_status *s)
@@ -49,8 +50,8 @@ static const char *choose_fix(const struct conductor_status *s)
     const bool needs_adding =
         reason != REASON_CLUSTER_LOST && reason != REASON_INCOMPATIBLE_RELEASE && reason != REASON_OTHER_CLUSTER;
     if (s->is_replica && needs_adding)
-        return "to add this replica, run conductorctl add-nonvoter NAME ADDRESS on any member. If mTLS fails, run "
-               "conductorctl invite";
+        return "to add this replica, run conductorctl add-nonvoter NAME ADDRESS on any member. If mTLS "
+               "fails, " NEW_CERTIFICATE_TEXT;
     return fixes[reason] != NULL ? fixes[reason] : fixes[REASON_OTHER];
 }
 

@@ -2,6 +2,7 @@
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_words.h"
+#include "shared/base/manual.h"
 #include "shared/tls/expiry.h"
 
 #include <inttypes.h>
@@ -101,9 +102,9 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
                    "an endpoint does not answer: %s", words_describe_health(s));
     else if (s->health == HEALTH_EL_GONE || s->health == HEALTH_EL_LOST)
         doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY,
-                   s->health == HEALTH_EL_GONE
-                       ? "start or restart the execution client"
-                       : "wait a minute while the conductor repairs this: see docs/reference/client-details.md",
+                   s->health == HEALTH_EL_GONE ? "start or restart the execution client"
+                                               : "wait a minute while the conductor repairs this: see " MANUAL_DIR
+                                                 "reference/client-details.md",
                    "this node is not healthy: %s", words_describe_health(s));
     else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
         check_health_with_old_head(r, s);
@@ -202,13 +203,13 @@ static void check_operator_mode(struct doctor_report *r, const struct conductor_
                    "the leader override is on: this node claims to be the leader regardless of Raft");
 }
 
-static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t expires_s, const char *subject,
-                         const char *fix)
+static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t expires_s, uint64_t renewal_s,
+                         const char *subject, const char *fix)
 {
     const time_t expires = (time_t)expires_s, now = time(NULL);
     struct tm day;
     char date[16] = "";
-    if (!tls_needs_renewal(expires, now))
+    if (!tls_needs_renewal(expires, (int64_t)renewal_s, now))
         return;
     (void)strftime(date, sizeof date, "%Y-%m-%d", gmtime_r(&expires, &day));
     if (expires < now)
@@ -219,20 +220,28 @@ static void check_expiry(struct doctor_report *r, enum finding_id code, uint64_t
 
 static void check_certificates(struct doctor_report *r, const struct conductor_status *s)
 {
+    static const char ROTATE_CA[] = "a new certificate from that CA would not help. See 'Rotate the CA' in " MANUAL_DIR
+                                    "access.md. No restart is needed";
+    const uint64_t now_s = (uint64_t)time(NULL);
+    const bool is_ca_due = s->is_ca_due_first && now_s >= s->certificate_renewal_s;
     if (s->has_unusable_certificate)
         doctor_add(r, DOCTOR_ERROR, FINDING_CERTIFICATE_UNUSABLE,
                    "the conductor's log says what is wrong with them. Fix them now, because a restart would fail",
                    "the certificate files have changed, and cannot be used");
-    if (s->expires_with_ca)
-        check_expiry(
-            r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s,
-            "the CA of the certificate for mTLS between conductors",
-            "a new certificate from that CA would not help. See 'Rotate the CA' in access.md. No restart is needed");
+    /* Short-lived certificates expire before their CA, even if that has only days left. */
+    if (is_ca_due && !s->expires_with_ca && now_s <= s->certificate_expires_s)
+        doctor_add(r, DOCTOR_WARNING, FINDING_CERTIFICATE_EXPIRING, ROTATE_CA,
+                   "the CA of the certificate for mTLS between conductors expires within 14 days");
+    else if (s->expires_with_ca)
+        check_expiry(r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s, s->certificate_renewal_s,
+                     "the CA of the certificate for mTLS between conductors", ROTATE_CA);
     else
-        check_expiry(r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s,
+        check_expiry(r, FINDING_CERTIFICATE_EXPIRING, s->certificate_expires_s, s->certificate_renewal_s,
                      "the certificate for mTLS between conductors",
-                     "renew it with conductorctl pki issue, and replace the files on that node. No restart is needed");
-    check_expiry(r, FINDING_RPC_CERTIFICATE_EXPIRING, s->rpc_certificate_expires_s, "the certificate for the RPC port",
+                     "run " DEPLOY_RENEWAL_TEXT ". Without deploy, renew it with conductorctl pki issue or your own "
+                     "CA, and replace the files on that node. No restart is needed");
+    check_expiry(r, FINDING_RPC_CERTIFICATE_EXPIRING, s->rpc_certificate_expires_s, s->rpc_certificate_renewal_s,
+                 "the certificate for the RPC port",
                  "renew it with conductorctl pki issue NAME,HOST, and replace the files of --rpc.tls.cert and "
                  "--rpc.tls.key. If its CA expires too, replace that first. No restart is needed");
 }

@@ -3,12 +3,13 @@
  * the fix suggests a dry run first. */
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/manual.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#define PROCEDURE "'All execution clients lost blocks' in emergencies.md"
+#define PROCEDURE "'All execution clients lost blocks' in " MANUAL_DIR "emergencies.md"
 #define ADD_EVIDENCE "start the voters that are down, or set --l1.rpc on them. If that is impossible, "
 
 static const char *cost_of(const struct conductor_status *s)
@@ -94,7 +95,7 @@ static const char *explain_rejection(const struct conductor_status *s)
     if (s->recovery.from_l1 == NODE_YES)
         return "wait until they derive the block, or repair their execution clients: its batch is already on L1";
     return "run doctor on the leader, or check on a replica whether the block is safe: below feature level 5, a "
-           "restart forgets that. See 'Invalid block' in emergencies.md";
+           "restart forgets that. See 'Invalid block' in " MANUAL_DIR "emergencies.md";
 }
 
 static void report_rejected_block(struct doctor_report *r, const struct conductor_status *s)
@@ -111,7 +112,7 @@ static void report_rejected_block(struct doctor_report *r, const struct conducto
 static void report_unproven_reorg(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct status_block *origin = &s->recovery.l1_origin;
-    char fix[DOCTOR_FIX_SIZE] = ADD_EVIDENCE "see 'Unconfirmed L1 reorg' in emergencies.md";
+    char fix[DOCTOR_FIX_SIZE] = ADD_EVIDENCE "see 'Unconfirmed L1 reorg' in " MANUAL_DIR "emergencies.md";
     if (origin->is_known)
         snprintf(fix, sizeof fix,
                  ADD_EVIDENCE "ask an L1 node that you trust for block %" PRIu64 " (0x%" PRIx64
@@ -133,7 +134,7 @@ static void report_other_branch(struct doctor_report *r, const struct conductor_
              "if a node that has the committed blocks is down, start it. If L1 no longer has the L1 origin of the "
              "op-nodes' head, restart the op-nodes. Only if their blocks are the ones to keep, look at conductorctl "
              "adopt-head %" PRIu64 " %.66s --force --dry-run, and repeat it without --dry-run. See 'All op-nodes on "
-             "another branch' in emergencies.md",
+             "another branch' in " MANUAL_DIR "emergencies.md",
              head->number, head->hash);
     /* Such a client stays on blocks that the cluster has already discarded as orphaned, which must not be adopted. */
     if (client_needs_manual_rewind(s->client.kind))
@@ -141,7 +142,7 @@ static void report_other_branch(struct doctor_report *r, const struct conductor_
             fix, sizeof fix, "%s",
             "if a node that has the committed blocks is down, start it. If conductorctl timeline shows a rewind for "
             "an L1 reorg, do not adopt the clients' head, but rewind them to that block: see 'Client on orphaned "
-            "blocks' in emergencies.md. Otherwise see 'All op-nodes on another branch' there");
+            "blocks' in " MANUAL_DIR "emergencies.md. Otherwise see 'All op-nodes on another branch' there");
     doctor_add(r, DOCTOR_ERROR, FINDING_OP_NODES_DIVERGED, fix,
                "the chain is stalled at block %" PRIu64
                ": the voters' op-nodes are on another branch, at block %" PRIu64

@@ -1,11 +1,13 @@
 /* Reports on shadow mode, and on the Go conductors that remain after a takeover. */
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/phrase.h"
+#include "shared/base/manual.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-#define REMOVE_GO "when you no longer need to hand back, remove the Go conductors and --shadow.go-rpc: see migrate.md"
+#define REMOVE_GO                                                                                                      \
+    "when you no longer need to hand back, remove the Go conductors and --shadow.go-rpc: see " MANUAL_DIR "migrate.md"
 
 /* That is how a node looks that has lost its storage after a takeover. Resuming Go would then put a cluster in charge
  * whose head is outdated, and which therefore cannot start a sequencer. */
@@ -66,13 +68,13 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
         doctor_add(r, DOCTOR_ERROR, s->self->go.state == GO_PAUSED ? FINDING_GO_PAUSED : FINDING_GO_UNREACHABLE,
                    "after a takeover, do not resume Go, but let this node rejoin. If all storage is lost, disable the "
                    "Go conductors, give op-node and op-batcher their tokens, and remove --shadow.go-rpc everywhere: "
-                   "see migrate.md. If there was no takeover, start or resume the Go conductor",
+                   "see " MANUAL_DIR "migrate.md. If there was no takeover, start or resume the Go conductor",
                    "%s", text);
         return;
     }
     if (s->shadow.obstacle[0] != '\0')
         doctor_add(r, DOCTOR_WARNING, FINDING_SHADOWING,
-                   "remove that obstacle, or continue with the steps in migrate.md", "%s", text);
+                   "remove that obstacle, or continue with the steps in " MANUAL_DIR "migrate.md", "%s", text);
     else
         doctor_advise(r, FINDING_SHADOWING, "when the trial has convinced you, run conductorctl shadow take-over", "%s",
                       text);
@@ -113,7 +115,8 @@ static void check_remaining_go(struct doctor_report *r, const struct conductor_s
                       "this cluster is in charge. Paused Go conductors still run on %s", paused);
     if (s->shadow.has_tokenless_calls)
         doctor_advise(r, FINDING_TOKENLESS_CALLS,
-                      "give op-node and op-batcher their tokens before you remove --shadow.go-rpc: see access.md",
+                      "give op-node and op-batcher their tokens before you remove --shadow.go-rpc: see " MANUAL_DIR
+                      "access.md",
                       "clients call this node without a valid token, which only --shadow.go-rpc allows");
 }
 

@@ -266,6 +266,9 @@ static void put_raft(struct text *out, const struct page_consensus *p)
     metrics_put_gauge(out, "op_conductor_raft_disk_bytes", "Disk usage of the Raft log and snapshots.", p->disk_bytes);
     metrics_put_gauge(out, "op_conductor_certificate_expiry_timestamp_seconds",
                       "Expiry time of the mTLS certificate; 0 without mTLS.", p->certificate_expires_s);
+    metrics_put_gauge(out, "op_conductor_certificate_renewal_timestamp_seconds",
+                      "Time at which the mTLS certificate or its CA is due for renewal; 0 without mTLS.",
+                      p->certificate_renewal_s);
     put_counter(out, "op_conductor_tls_refused_total",
                 "Connections from other conductors that were rejected because of mTLS.", p->tls_refused_total);
     metrics_put_gauge(out, "op_conductor_window_payloads", "Payloads in the replicated window.", p->window_count);
@@ -483,5 +486,11 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     metrics_put_gauge(out, "op_conductor_rpc_certificate_expiry_timestamp_seconds",
                       "Expiry time of the certificate of the RPC port; 0 without TLS.",
                       status->rpc_certificate_expires_s);
+    metrics_put_gauge(out, "op_conductor_rpc_certificate_renewal_timestamp_seconds",
+                      "Time at which the certificate of the RPC port is due for renewal; 0 without TLS.",
+                      status->rpc_certificate_renewal_s);
+    metrics_put_gauge(out, "op_conductor_certificates_refused",
+                      "1 if the certificate files have changed and cannot be used, so that a restart would fail.",
+                      supervisor.certificates_refused);
     put_process(status, out, &supervisor, cpu);
 }

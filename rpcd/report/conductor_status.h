@@ -115,7 +115,9 @@ struct conductor_status {
     enum wait_reason wait; /* WAIT_REASON_COUNT if this release does not know the wait reason. */
     bool is_replica, is_active, is_paused, is_stopped, is_overridden, has_unusable_certificate, expires_with_ca;
     uint64_t last_block_age_ms; /* The time since the last block, including a halt, or 0 if there is none. */
+    bool is_ca_due_first, lacks_origins;
     uint64_t certificate_expires_s, rpc_certificate_expires_s, last_takeover_wall_ms;
+    uint64_t certificate_renewal_s, rpc_certificate_renewal_s;
     unsigned process_count;
     struct status_process processes[STATUS_PROCESSES_MAX];
     const struct status_process *op_node; /* The managed op-node's entry in `processes`, or NULL. */

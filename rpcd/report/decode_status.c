@@ -231,6 +231,10 @@ static void decode_conductor(struct conductor_status *s, const cJSON *json)
     s->expires_with_ca = flag(s, json, "certificate_expires_with_ca");
     s->last_takeover_wall_ms = number(s, json, "last_handover_wall_ms");
     s->rpc_certificate_expires_s = number(s, json, "rpc_certificate_expires_s");
+    s->certificate_renewal_s = number(s, json, "certificate_renewal_s");
+    s->is_ca_due_first = flag(s, json, "certificate_ca_due_first");
+    s->rpc_certificate_renewal_s = number(s, json, "rpc_certificate_renewal_s");
+    s->lacks_origins = flag(s, json, "l1_origins_unreadable");
     s->readiness_name = readiness_name(s, json);
     s->readiness = status_value_of(NAMES_OF_READINESS, s->readiness_name, READY_UNKNOWN);
     s->wait_name = text(s, json, "waits_for");

@@ -34,6 +34,7 @@ struct status {
     struct failed_commits failed_commits;
     struct shadow_status shadow;
     uint64_t rpc_certificate_expires_s; /* In Unix time, or 0 if the RPC port has no TLS. */
+    uint64_t rpc_certificate_renewal_s; /* When that certificate is due for renewal, or 0. */
 };
 
 /* Maps a shared page in place of its owner's previous one. Borrows fd. Returns 0, OC_EPROTO or -errno. */

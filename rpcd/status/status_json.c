@@ -299,6 +299,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"last_good\":");
     put_block(o, true, &p->last_good);
     put_chain(o, &p->chain);
+    text_put(o, ",\"l1_origins_unreadable\":%s", bool_text(p->lacks_origins != 0));
     text_put(o,
              ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64
              ",\"capped\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64 "}",
@@ -308,6 +309,8 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
     text_put(o, ",\"certificate_expires_with_ca\":%s", bool_text(p->expires_with_ca != 0));
+    text_put(o, ",\"certificate_renewal_s\":%" PRIu64 ",\"certificate_ca_due_first\":%s", p->certificate_renewal_s,
+             bool_text(p->is_ca_due_first != 0));
     hex_encode(p->cluster_id, sizeof p->cluster_id, hex);
     int id_len = memcmp(p->cluster_id, no_cluster, sizeof no_cluster) == 0 ? 0 : (int)sizeof hex;
     text_put(o,
@@ -374,6 +377,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_client(out, &health.last, &supervisor);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);
+    text_put(out, ",\"rpc_certificate_renewal_s\":%" PRIu64, s->rpc_certificate_renewal_s);
     failed_commits_put_json(&s->failed_commits, clock_mono_ms(), out);
     put_orders(out, &consensus, halt);
     put_block_age(out, &consensus, &health);

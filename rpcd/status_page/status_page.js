@@ -284,7 +284,7 @@
     byId('next').querySelector('.found').hidden = next.check === 'halt'; // that stands just above
     say(byId('next').querySelector('.found'), next.text);
     say(byId('next').querySelector('.fix'), sentence(next.fix));
-    say(byId('next').querySelector('.runbook'), 'Runbook: ' + next.runbook);
+    say(byId('next').querySelector('.runbook'), 'Runbook on this node: /usr/share/doc/op-conductor/runbooks.md#' + next.code);
   }
 
   function levelOf(e) {

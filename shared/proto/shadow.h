@@ -2,6 +2,8 @@
 #ifndef OC_SHARED_PROTO_SHADOW_H
 #define OC_SHARED_PROTO_SHADOW_H
 
+#include "shared/base/manual.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,7 +11,7 @@
 #define SHADOW_HALT_TEXT                                                                                               \
     "the Go op-conductor is in charge, so this cluster cannot halt the chain. Call conductor_pause on every Go "       \
     "conductor, then admin_stopSequencer on the active op-node"
-#define SHADOW_MANUAL_TEXT "If that cannot be repaired, see 'If a switch is not possible' in migrate.md"
+#define SHADOW_MANUAL_TEXT "If that cannot be repaired, see 'If a switch is not possible' in " MANUAL_DIR "migrate.md"
 /* Go stores only its head, so it can give an op-node this many blocks. */
 #define SHADOW_GO_BLOCKS 1
 

@@ -109,6 +109,7 @@ struct page_consensus {
     struct block_id last_good;
     struct recovery_advice recovery;
     struct safe_marks marks;
+    uint64_t lacks_origins;    /* The L1 origins of the newest blocks cannot be read. */
     uint64_t mismatches_total; /* The log entries that were invalid or left the state machine inconsistent. */
     struct quarantine quarantines[QUARANTINES_MAX];
     uint64_t quarantine_bytes;
@@ -122,6 +123,8 @@ struct page_consensus {
     uint64_t disk_ms;               /* The recent duration of a durable write to the Raft log. */
     uint64_t certificate_expires_s; /* When this node's mTLS certificate expires, in Unix time, or 0 without mTLS. */
     uint64_t expires_with_ca;       /* That is also when a CA in its chain expires. */
+    uint64_t certificate_renewal_s; /* When that certificate or a CA is due for renewal, or 0 without mTLS. */
+    uint64_t is_ca_due_first;       /* It is a CA that is due then. */
     uint64_t tls_refused_total;     /* The connections of other conductors that were refused for a TLS reason. */
     uint64_t level, highest_level;  /* The cluster's feature level, and the highest one that this release supports. */
     struct halt halt;

@@ -1,5 +1,7 @@
 #include "shared/tls/own_certificate.h"
 
+#include "shared/tls/expiry.h"
+
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -97,8 +99,18 @@ void tls_validity_narrow(struct tls_validity *valid, const X509 *certificate)
 {
     const int64_t begin_s = seconds_of(X509_get0_notBefore(certificate));
     const int64_t expire_s = seconds_of(X509_get0_notAfter(certificate));
-    if (valid->expire_s != INT64_MAX && expire_s <= valid->expire_s)
+    const bool is_ca = valid->expire_s != INT64_MAX;
+    int64_t renewal_s = expire_s - tls_renewal_margin_s(expire_s - begin_s);
+    if (is_ca && expire_s <= valid->expire_s) {
         valid->expires_with_ca = true;
+        /* A CA that is rotated automatically outlives what it has issued. This one needs an operator, who needs time.
+         */
+        renewal_s = expire_s - TLS_RENEWAL_S;
+    }
+    if (renewal_s <= valid->renewal_s) {
+        valid->renewal_s = renewal_s;
+        valid->is_ca_due_first = is_ca;
+    }
     valid->begin_s = begin_s > valid->begin_s ? begin_s : valid->begin_s;
     valid->expire_s = expire_s < valid->expire_s ? expire_s : valid->expire_s;
 }

@@ -37,8 +37,10 @@ __attribute__((format(printf, 2, 3))) int tls_fail(char error[TLS_ERROR_SIZE], c
 struct tls_validity {
     int64_t begin_s, expire_s;
     bool expires_with_ca; /* A CA of the set expires at that time, so a new certificate from it would not help. */
+    int64_t renewal_s;    /* The earliest time at which a certificate of the set is due for renewal (expiry.h). */
+    bool is_ca_due_first; /* That certificate is a CA. */
 };
-#define TLS_ALWAYS_VALID ((struct tls_validity){0, INT64_MAX, false})
+#define TLS_ALWAYS_VALID ((struct tls_validity){.expire_s = INT64_MAX, .renewal_s = INT64_MAX})
 
 /* Adds a certificate to the set. The first is the own certificate, and the others are its CAs. */
 void tls_validity_narrow(struct tls_validity *valid, const X509 *certificate);

@@ -32,6 +32,7 @@ def build(engine, base, context):
     assert size_mb <= SIZE_MAX_MB, f"the image has {size_mb:.0f} MB, at most {SIZE_MAX_MB} MB are allowed"
     run = ["run", "--rm", "--network", "none", *engine.limits, IMAGES["final"]]
     sbom = json.loads(engine.run(*run, "cat", "/usr/share/doc/op-conductor/sbom.cdx.json"))
+    assert engine.run(*run, "head", "-n", "1", "/usr/share/doc/op-conductor/runbooks.md") == "# Runbooks\n"
     names = [c["name"] for c in sbom["components"]]
     for part in ("busybox", "libc6", "libraft", "libssl", "libwslay", "llhttp", "zlib"):
         assert any(part in name for name in names), f"the SBOM lacks {part}: {names}"

@@ -180,7 +180,7 @@ def check_new_certificates(bin_dir, node, tls):
         assert shown_certificate(node, tls) != first
         assert is_served(ask(node, old))
     assert "expires soon" not in node.log_text()
-    for made, name in zip(other.issue("a", days=5), ("a.crt", "a.key")):
+    for made, name in zip(other.issue("a", days=5, age_days=90), ("a.crt", "a.key")):
         shutil.copy(made, tls / "rpc" / name)
     node.call("conductor_reload")
     support.wait_logged(node, "The certificate of the RPC port expires soon")

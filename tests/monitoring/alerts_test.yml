@@ -23,6 +23,7 @@ tests:
       - {series: 'op_conductor_l1_endpoint_lag_blocks{job="conductors",instance="a"}', values: '5x200'}
       - {series: 'op_conductor_kept_capped{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_paused{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_certificates_refused{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_stopped{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_leader_overridden{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_raft_term{job="conductors",instance="a"}', values: '3x200'}
@@ -146,6 +147,7 @@ tests:
       - {eval_time: 16m, alertname: OpConductorSequencerDrift}
       - {eval_time: 16m, alertname: OpConductorRpcCertificateExpires}
       - {eval_time: 16m, alertname: OpConductorCertificateExpiryImminent}
+      - {eval_time: 16m, alertname: OpConductorCertificateUnusable}
       - {eval_time: 16m, alertname: OpConductorNodeStopped}
   - name: one machine is gone
     interval: 5s
@@ -161,6 +163,7 @@ tests:
               summary: "a cannot be scraped"
               description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
               runbook: docs/runbooks.md#opconductorgone
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgone
   - name: an election is no alarm; a lost majority is
     interval: 5s
     input_series:
@@ -176,6 +179,7 @@ tests:
               summary: "Cluster conductors has no leader"
               description: "No block can be committed. An election takes about a second, so quorum is probably lost."
               runbook: docs/runbooks.md#opconductornoleader
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoleader
   - name: two clusters under one job
     interval: 5s
     input_series:
@@ -191,6 +195,7 @@ tests:
               summary: "Cluster conductors reports 2 leaders"
               description: "The job scrapes two clusters, which may be a split brain, or several consecutive scrapes coincided with leadership transfers."
               runbook: docs/runbooks.md#opconductortwoleaders
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwoleaders
   - name: nobody sequences
     interval: 5s
     input_series:
@@ -206,6 +211,7 @@ tests:
               summary: "Cluster conductors has no active sequencer"
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
   - name: two sequence
     interval: 5s
     input_series:
@@ -221,6 +227,7 @@ tests:
               summary: "Cluster conductors has 2 active sequencers"
               description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
               runbook: docs/runbooks.md#opconductortwosequence
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwosequence
   - name: the head stands still, on all nodes or on one
     interval: 5s
     input_series:
@@ -236,6 +243,7 @@ tests:
               summary: "The chain of conductors is stalled"
               description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
               runbook: docs/runbooks.md#opconductorheadstandsstill
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorheadstandsstill
   - name: batches stop, an L1 endpoint stands still, and one node is on another branch
     interval: 5s
     input_series:
@@ -254,6 +262,7 @@ tests:
               summary: "The safe head of a is 21m 40s behind its unsafe head"
               description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
               runbook: docs/runbooks.md#opconductorsafeheadstandsstill
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsafeheadstandsstill
       - {eval_time: 3m, alertname: OpConductorL1StandsStill}
       - eval_time: 4m10s
         alertname: OpConductorL1StandsStill
@@ -263,6 +272,7 @@ tests:
               summary: "The L1 head of op-node on a is 4m 10s old"
               description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
               runbook: docs/runbooks.md#opconductorl1standsstill
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1standsstill
       - {eval_time: 1m30s, alertname: OpConductorForked}
       - eval_time: 2m
         alertname: OpConductorForked
@@ -272,6 +282,7 @@ tests:
               summary: "The op-nodes of conductors are on different forks"
               description: "The cause can be an invalid block, or an L1 reorg that some op-nodes have not seen. `conductorctl doctor` names the nodes."
               runbook: docs/runbooks.md#opconductorforked
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforked
   - name: acknowledged blocks were given up
     interval: 5s
     input_series:
@@ -286,6 +297,7 @@ tests:
               summary: "Unsafe reorg: cluster conductors discarded committed blocks"
               description: "The chain continues from an older block. The log line `Gave up blocks of the unsafe chain` and `conductorctl events` show the blocks and the reason."
               runbook: docs/runbooks.md#opconductorunsafereorg
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunsafereorg
       - {eval_time: 13m, alertname: OpConductorUnsafeReorg}
   - name: most op-nodes refuse a block
     interval: 5s
@@ -302,6 +314,7 @@ tests:
               summary: "Most op-nodes of conductors reject block 77"
               description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
               runbook: docs/runbooks.md#opconductorblockrefused
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblockrefused
   - name: nobody can prove a reorg
     interval: 5s
     input_series:
@@ -316,6 +329,7 @@ tests:
               summary: "The chain of conductors is stalled by an unconfirmed L1 reorg"
               description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
               runbook: docs/runbooks.md#opconductorreorgunproven
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorreorgunproven
   - name: the clients stay on orphaned blocks, after a reorg that they followed in time
     interval: 5s
     input_series:
@@ -332,6 +346,7 @@ tests:
               summary: "The clients of conductors stay on blocks that an L1 reorg has orphaned"
               description: "The chain cannot continue until a client rewinds. `conductorctl doctor` names the last valid block."
               runbook: docs/runbooks.md#opconductoronorphanedblocks
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoronorphanedblocks
   - name: a safe head stays below the safe mark
     interval: 5s
     input_series:
@@ -346,6 +361,7 @@ tests:
               summary: "The safe head of a stays below the safe mark"
               description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
               runbook: docs/runbooks.md#opconductorbelowsafemark
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbelowsafemark
   - name: the replicated state fails a check
     interval: 5s
     input_series:
@@ -360,6 +376,7 @@ tests:
               summary: "The replicated state of a failed a consistency check"
               description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
               runbook: docs/runbooks.md#opconductorstatemismatch
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstatemismatch
       - {eval_time: 2m, alertname: OpConductorStateMismatch}
   - name: an L1 endpoint is silent, or of another chain
     interval: 5s
@@ -376,11 +393,13 @@ tests:
               summary: "The L1 endpoint of a is unusable (state: silent)"
               description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
               runbook: docs/runbooks.md#opconductorl1endpointuseless
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointuseless
           - exp_labels: {severity: warning, job: conductors, instance: b, state: other_chain}
             exp_annotations:
               summary: "The L1 endpoint of b is unusable (state: other_chain)"
               description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
               runbook: docs/runbooks.md#opconductorl1endpointuseless
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointuseless
   - name: an L1 endpoint is stuck
     interval: 5s
     input_series:
@@ -398,6 +417,7 @@ tests:
               summary: "The L1 endpoint of a is 6 blocks behind"
               description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
               runbook: docs/runbooks.md#opconductorl1endpointbehind
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
   - name: the kept blocks reach their cap
     interval: 5s
     input_series:
@@ -412,6 +432,7 @@ tests:
               summary: "a has reached its payload retention cap"
               description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
               runbook: docs/runbooks.md#opconductorkeptblockscapped
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorkeptblockscapped
   - name: nobody could take over
     interval: 5s
     input_series:
@@ -428,6 +449,7 @@ tests:
               summary: "Cluster conductors has no ready failover target"
               description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
               runbook: docs/runbooks.md#opconductornospare
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornospare
   - name: one node is unhealthy
     interval: 5s
     input_series:
@@ -442,6 +464,7 @@ tests:
               summary: "op-node on b is unhealthy"
               description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
               runbook: docs/runbooks.md#opconductorunhealthy
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunhealthy
   - name: a peer is not heard
     interval: 5s
     input_series:
@@ -456,6 +479,7 @@ tests:
               summary: "Member c has been unreachable from a for 20s"
               description: "The member is down, or there is a network partition. Another failure may lose quorum."
               runbook: docs/runbooks.md#opconductorpeerlost
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpeerlost
   - name: a worker is restarted, another stays down
     interval: 5s
     input_series:
@@ -472,6 +496,7 @@ tests:
               summary: "Process rpcd on a exited and was restarted"
               description: "`conductorctl events` shows the exit reason and the last output."
               runbook: docs/runbooks.md#opconductorworkerrestarted
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerrestarted
       - eval_time: 3m
         alertname: OpConductorWorkerDown
         exp_alerts:
@@ -480,6 +505,7 @@ tests:
               summary: "Process healthd on a is down"
               description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
               runbook: docs/runbooks.md#opconductorworkerdown
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerdown
   - name: elections follow each other
     interval: 5s
     input_series:
@@ -494,6 +520,7 @@ tests:
               summary: "a saw 4 Raft term changes in ten minutes"
               description: "Leadership is flapping. Likely causes are packet loss, a slow disk, CPU saturation, or an election timeout that is too short for the network."
               runbook: docs/runbooks.md#opconductorleadershipunsettled
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorleadershipunsettled
   - name: commits fail
     interval: 5s
     input_series:
@@ -508,6 +535,7 @@ tests:
               summary: "29 commits failed on a in five minutes"
               description: "The log line `Commit failed` names each block and the reason."
               runbook: docs/runbooks.md#opconductorcommitsfail
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsfail
   - name: commits are slow
     interval: 5s
     input_series:
@@ -525,6 +553,7 @@ tests:
               summary: "The p99 commit latency of conductors is 450ms"
               description: "op-node times out after one second. op_conductor_commit_stage_duration_seconds shows the latency of each stage."
               runbook: docs/runbooks.md#opconductorcommitsslow
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsslow
   - name: the disk does not keep up
     interval: 5s
     input_series:
@@ -540,6 +569,7 @@ tests:
               summary: "The disk of a is 24 Raft entries behind"
               description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
               runbook: docs/runbooks.md#opconductordiskbehind
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskbehind
   - name: a disk without room for snapshots; and one whose newest has all that there is
     interval: 5s
     input_series:
@@ -557,6 +587,7 @@ tests:
               summary: "a has written no Raft snapshot for ten minutes"
               description: "The Raft log grows without snapshots. On a full disk, the node stops storing blocks once its preallocated log files fill up, which can stall the chain. The log line `Cannot write a snapshot now` gives the reason."
               runbook: docs/runbooks.md#opconductornosnapshot
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornosnapshot
   - name: a halt is no fault, but what stays after it is
     interval: 5s
     input_series:
@@ -583,6 +614,7 @@ tests:
               summary: "The chain of conductors is halted"
               description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
               runbook: docs/runbooks.md#opconductorhalted
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhalted
       - {eval_time: 9m, alertname: OpConductorNobodySequences}
       - {eval_time: 9m, alertname: OpConductorHeadStandsStill}
       - {eval_time: 9m, alertname: OpConductorUnhealthy}
@@ -599,6 +631,7 @@ tests:
               summary: "Cluster conductors has no active sequencer"
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
       - eval_time: 11m
         alertname: OpConductorHeadStandsStill
         exp_alerts:
@@ -607,6 +640,7 @@ tests:
               summary: "The chain of conductors is stalled"
               description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
               runbook: docs/runbooks.md#opconductorheadstandsstill
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorheadstandsstill
   - name: one paused node, or one that has missed the end of a halt, hides nothing
     interval: 5s
     input_series:
@@ -629,6 +663,7 @@ tests:
               summary: "Cluster conductors has no active sequencer"
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
   - name: the halt of another cluster hides nothing
     interval: 5s
     input_series:
@@ -643,6 +678,7 @@ tests:
               summary: "Cluster conductors has no active sequencer"
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
   - name: log lines are lost
     interval: 5s
     input_series:
@@ -657,6 +693,7 @@ tests:
               summary: "a dropped log lines"
               description: "The log collector reads too slowly, and the conductor drops lines instead of blocking."
               runbook: docs/runbooks.md#opconductorloglost
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglost
   - name: the leader's builder falls silent, and a follower's relay is down
     interval: 5s
     input_series:
@@ -675,6 +712,7 @@ tests:
               summary: "Leader a is not relaying flashblocks"
               description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
               runbook: docs/runbooks.md#opconductornoflashblocks
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoflashblocks
       - {eval_time: 4m, alertname: OpConductorWorkerDown}
       - {eval_time: 4m, alertname: OpConductorFlashblocksSourceDown}
       - eval_time: 6m
@@ -685,6 +723,7 @@ tests:
               summary: "b is disconnected from its flashblocks source"
               description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
               runbook: docs/runbooks.md#opconductorflashblockssourcedown
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorflashblockssourcedown
   - name: blocks not published
     interval: 5s
     input_series:
@@ -699,6 +738,7 @@ tests:
               summary: "The blocks of conductors are not published"
               description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
               runbook: docs/runbooks.md#opconductorblocksnotpublished
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblocksnotpublished
   - name: gossip missing
     interval: 5s
     input_series:
@@ -713,6 +753,7 @@ tests:
               summary: "op-node on a receives no blocks by gossip"
               description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
               runbook: docs/runbooks.md#opconductorgossipmissing
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgossipmissing
   - name: publishing suspected
     interval: 5s
     input_series:
@@ -727,6 +768,7 @@ tests:
               summary: "a is suspected of not publishing its blocks"
               description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
               runbook: docs/runbooks.md#opconductorpublishingsuspected
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpublishingsuspected
   - name: empty blocks
     interval: 5s
     input_series:
@@ -741,6 +783,7 @@ tests:
               summary: "The leader of conductors builds empty blocks"
               description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
               runbook: docs/runbooks.md#opconductoremptyblocks
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoremptyblocks
   - name: future blocks rejected
     interval: 5s
     input_series:
@@ -755,6 +798,7 @@ tests:
               summary: "a rejected blocks with future timestamps"
               description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
               runbook: docs/runbooks.md#opconductorfutureblocks
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorfutureblocks
   - name: all targets vanish
     interval: 1m
     input_series:
@@ -769,6 +813,7 @@ tests:
               summary: "No conductor of conductors can be scraped"
               description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
               runbook: docs/runbooks.md#opconductorclusterdown
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorclusterdown
   - name: the sequencer approaches the maximum drift
     interval: 1m
     input_series:
@@ -784,6 +829,7 @@ tests:
               summary: "The L1 head of sequencer a is 17m 0s old"
               description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
               runbook: docs/runbooks.md#opconductorsequencerdrift
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencerdrift
   - name: both certificates expire within hours
     interval: 1m
     input_series:
@@ -799,3 +845,4 @@ tests:
               summary: "A certificate of a is valid only until 1970-01-01 06:10:00 +0000 UTC"
               description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
               runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent

@@ -124,10 +124,10 @@ def settings_and_certificates(s):
     node = s.roles()[1]
     for authority, alert, finding in ((peer_ca, "CertificateExpires", "certificate_expiring"),
                                       (rpc_ca, "RpcCertificateExpires", "rpc_certificate_expiring")):
-        authority.issue(node.name, days=13)
+        authority.issue(node.name, days=13, age_days=90)
         s.expect_pending(alert)
         assert finding in [each["code"] for each in json.loads(node.ctl("--json", "doctor", code=5))]
-        authority.issue(node.name, days=15)
+        authority.issue(node.name, days=15, age_days=90)
         s.expect_pending()
         assert finding not in node.ctl("--json", "doctor", code=None)
         s.expect(f"renewal after {alert}")

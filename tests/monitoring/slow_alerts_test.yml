@@ -18,6 +18,43 @@ tests:
               summary: "The mTLS certificate of a expires on 1970-01-12 13:46:40 +0000 UTC"
               description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
               runbook: docs/runbooks.md#opconductorcertificateexpires
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpires
+  - name: short-lived certificates raise no alert until they are due
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_certificate_expiry_timestamp_seconds{job="conductors",instance="a"}', values: '14400x130'}
+      - {series: 'op_conductor_certificate_renewal_timestamp_seconds{job="conductors",instance="a"}', values: '7200x130'}
+      - {series: 'op_conductor_rpc_certificate_expiry_timestamp_seconds{job="conductors",instance="a"}', values: '14400x130'}
+      - {series: 'op_conductor_rpc_certificate_renewal_timestamp_seconds{job="conductors",instance="a"}', values: '7200x130'}
+    alert_rule_test:
+      - {eval_time: 110m, alertname: OpConductorCertificateExpires}
+      - {eval_time: 110m, alertname: OpConductorRpcCertificateExpires}
+      - {eval_time: 110m, alertname: OpConductorCertificateExpiryImminent}
+      - eval_time: 125m
+        alertname: OpConductorCertificateExpiryImminent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors, instance: a}
+            exp_annotations:
+              summary: "A certificate of a is valid only until 1970-01-01 04:00:00 +0000 UTC"
+              description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
+              runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
+  - name: renewed certificate files that stay unusable
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_certificates_refused{job="conductors",instance="a"}', values: '1x10'}
+      - {series: 'op_conductor_certificates_refused{job="conductors",instance="b"}', values: '1 0x9'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: OpConductorCertificateUnusable}
+      - eval_time: 6m
+        alertname: OpConductorCertificateUnusable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The certificate files of a cannot be used"
+              description: "The conductor still uses the previous certificates, but a restart would fail. Its log says what is wrong with the files."
+              runbook: docs/runbooks.md#opconductorcertificateunusable
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateunusable
   - name: switches that an operator forgot
     interval: 5s
     input_series:
@@ -34,6 +71,7 @@ tests:
               summary: "a has been paused for 30 minutes"
               description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
               runbook: docs/runbooks.md#opconductorpaused
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpaused
       - {eval_time: 4m, alertname: OpConductorStopped}
       - eval_time: 6m
         alertname: OpConductorStopped
@@ -43,6 +81,7 @@ tests:
               summary: "b was stopped by conductor_stop"
               description: "The node still votes, but will not sequence until its service is restarted."
               runbook: docs/runbooks.md#opconductorstopped
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstopped
       - {eval_time: 4m, alertname: OpConductorOverridden}
       - eval_time: 6m
         alertname: OpConductorOverridden
@@ -52,6 +91,7 @@ tests:
               summary: "A leader override is active on c"
               description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
               runbook: docs/runbooks.md#opconductoroverridden
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoroverridden
   - name: a halt of a release without the metric
     interval: 5s
     input_series:
@@ -74,6 +114,7 @@ tests:
               summary: "The chain of conductors is halted"
               description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
               runbook: docs/runbooks.md#opconductorhalted
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhalted
       - {eval_time: 35m, alertname: OpConductorNobodySequences}
       - {eval_time: 35m, alertname: OpConductorHeadStandsStill}
       - {eval_time: 35m, alertname: OpConductorUnhealthy}
@@ -95,6 +136,7 @@ tests:
               summary: "a has been drained for two hours"
               description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
               runbook: docs/runbooks.md#opconductordrained
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordrained
   - name: an upgrade that was not finished
     interval: 5s
     input_series:
@@ -110,6 +152,7 @@ tests:
               summary: "Cluster conductors runs 2 versions of op-conductor"
               description: "A rolling upgrade or rollback may be unfinished."
               runbook: docs/runbooks.md#opconductorversionsdiffer
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorversionsdiffer
   - name: the RPC certificate expires within days
     interval: 1m
     input_series:
@@ -124,6 +167,7 @@ tests:
               summary: "The RPC certificate of a expires on 1970-01-12 13:46:40 +0000 UTC"
               description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
               runbook: docs/runbooks.md#opconductorrpccertificateexpires
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrpccertificateexpires
   - name: an op-node that was stopped and forgotten
     interval: 1m
     input_series:
@@ -138,3 +182,4 @@ tests:
               summary: "op-node on a has been stopped for 30 minutes"
               description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
               runbook: docs/runbooks.md#opconductornodestopped
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornodestopped

@@ -183,7 +183,7 @@ def an_expiring_ca_is_named(s):
     certificates.openssl("req", "-x509", "-key", keys / "ca.key", "-out", keys / "ca.crt", "-days", 3, "-subj", "/CN=a")
     assert "Rotate the CA" in node.ctl("pki", "issue", node.name, keys)
     lasting = certificates.Authority(s.c.dir / "lasting")
-    for files, is_ca in (([*lasting.issue(node.name, days=3), lasting.cert], False),
+    for files, is_ca in (([*lasting.issue(node.name, days=3, age_days=90), lasting.cert], False),
                          ([keys / f"{node.name}.crt", keys / f"{node.name}.key", keys / "ca.crt"], True)):
         node.start(True, certificates.flags(*files))
         node.wait_consensus()

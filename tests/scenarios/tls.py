@@ -77,7 +77,7 @@ def plain_to_tls(s):
     old, new = (certificates.Authority(s.c.dir / name, name) for name in ("old", "new"))
     files = {n: Files(n) for n in s.c.nodes}
     for f in files.values():
-        f.write(old, [old], days=1)
+        f.install(old.issue(f.node.name, days=1, age_days=90), [old])
     s.wait_moving(4)
     no_slot_missed(s, "TLS is allowed", lambda: restart_all(s, lambda n: [*files[n].flags, "--consensus.tls.allow-plain"]))
     for n in s.c.nodes:

@@ -115,7 +115,7 @@ def check_target(target, pages):
 
 def check_named_pages(sources, pages):
     """Messages and comments say "docs/PAGE.md" or "'HEADING' in PAGE.md", and conductorctl's help has `.manual`."""
-    code = re.sub(r'"\s*"', "", sources)
+    code = re.sub(r'"[\s\\]*"', "", re.sub(r"\bMANUAL_DIR\b", '"docs/"', sources))
     for target in sorted(set(re.findall(r'(?:\bdocs/|\.manual = ")([a-z][a-z0-9/-]*\.md(?:#[\w-]+)?)', code))):
         yield from check_target(target, pages)
     for heading, name in re.findall(r"'([A-Z][^'\n]+)' in (?:docs/)?([a-z/-]+\.md)", code):

@@ -6,6 +6,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+MANUAL_DIR = "/usr/share/doc/op-conductor/"
 PARTS = ["Symptom", "Impact", "Check", "Fix", "Verify"]
 
 
@@ -33,6 +34,20 @@ def check_runbooks():
     for name, rule in alerts.items():
         if not re.search(rf"runbook: \"?docs/runbooks.md#{name.lower()}\b", rule):
             yield f"the alert {name} does not link to its runbook"
+        if not re.search(rf"runbook_file: {MANUAL_DIR}runbooks.md#{name.lower()}\b", rule):
+            yield f"the alert {name} does not name the installed file of its runbook"
+
+
+def check_installed_paths():
+    """A message must name a page by its installed path. Two tables have other paths, which their readers translate."""
+    tables = ("command_table.c", "findings.c")
+    for folder in ("consensus", "healthd", "rpcd", "shared", "supervisor"):
+        for path in (p for p in (ROOT / folder).rglob("*.[ch]") if p.name not in tables):
+            code = re.sub(r"/\*.*?\*/", "", path.read_text(encoding="utf-8"), flags=re.S)
+            code = re.sub(r'MANUAL_DIR[\s\\]*"', MANUAL_DIR, code)
+            for page in re.findall(r"[\w/-]+\.md\b", code):
+                if not page.startswith(MANUAL_DIR) or not (ROOT / "docs" / page.removeprefix(MANUAL_DIR)).is_file():
+                    yield f"{path.relative_to(ROOT)} names {page}, which is no installed page: use MANUAL_DIR"
 
 
 def check_reason_codes():
@@ -50,4 +65,5 @@ def check_release_names():
 
 
 if __name__ == "__main__":
-    sys.exit("\n".join([*check_runbooks(), *check_reason_codes(), *check_release_names()]) or 0)
+    errors = [*check_runbooks(), *check_installed_paths(), *check_reason_codes(), *check_release_names()]
+    sys.exit("\n".join(errors) or 0)

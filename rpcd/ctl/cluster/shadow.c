@@ -1,6 +1,7 @@
 /* conductorctl shadow take-over and shadow hand-back. Both transfer our leadership to the node on which Go leads, and
  * then make one call. The conductors do everything else, so the command may die at any point. */
 #include "rpcd/ctl/cluster/cluster.h"
+#include "shared/base/manual.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -145,7 +146,7 @@ static int begin(const struct ctl_request *req, const struct conductor_status *s
         return CTL_REFUSED;
     }
     if (!s->shadow.is_used) {
-        fprintf(stderr, "conductorctl: refused: no member has --shadow.go-rpc: see migrate.md\n");
+        fprintf(stderr, "conductorctl: refused: no member has --shadow.go-rpc: see " MANUAL_DIR "migrate.md\n");
         return CTL_REFUSED;
     }
     if (has_result(s, is_takeover))

@@ -5,6 +5,7 @@
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/doctor/bench_disk.h"
 #include "rpcd/fields/json_field.h"
+#include "shared/base/manual.h"
 #include "shared/base/redact.h"
 #include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
@@ -35,7 +36,7 @@ void doctor_print_report(FILE *out, const struct doctor_report *r)
         if (is_advice)
             fprintf(out, "%-8s suggestion: %s\n", "", f->advice);
         if (f->severity != DOCTOR_OK)
-            fprintf(out, "%-8s runbook: %s\n", "", f->runbook);
+            fprintf(out, "%-8s runbook: " MANUAL_DIR "runbooks.md#%s\n", "", f->code);
     }
     const struct doctor_finding *next = doctor_next_step(r);
     if (next != NULL && counts[DOCTOR_ERROR] + counts[DOCTOR_WARNING] > 1)

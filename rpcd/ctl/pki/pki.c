@@ -1,6 +1,7 @@
 #include "rpcd/ctl/pki/pki.h"
 #include "rpcd/ctl/conductorctl.h"
 #include "rpcd/ctl/pki/pem_file.h"
+#include "shared/base/manual.h"
 #include "shared/base/utf8.h"
 #include "shared/tls/expiry.h"
 
@@ -24,13 +25,13 @@ bool pki_build_paths(const char *dir, const char *name, struct pki_files *ret)
 static bool check_expiry(const X509 *ca, const char *path)
 {
     struct tm end;
-    if (ASN1_TIME_to_tm(X509_get0_notAfter(ca), &end) != 1 || !tls_needs_renewal(timegm(&end), time(NULL)))
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(ca), &end) != 1 || !tls_needs_renewal(timegm(&end), 0, time(NULL)))
         return true;
     const bool is_valid = timegm(&end) > time(NULL);
     fprintf(
         stderr,
         "conductorctl: %s: the CA %s %s on %d-%02d-%02d, and no certificate from it is valid after that. See 'Rotate "
-        "the CA' in access.md\n",
+        "the CA' in " MANUAL_DIR "access.md\n",
         is_valid ? "warning" : "refused", path, is_valid ? "expires" : "expired", end.tm_year + 1900, end.tm_mon + 1,
         end.tm_mday);
     return is_valid;
@@ -44,8 +45,10 @@ bool pki_open_ca(const char *dir, struct pki_ca *ret)
         return false;
     if (access(files.key, F_OK) != 0 && errno == ENOENT) {
         fprintf(stderr,
-                "conductorctl: there is no %s: run this on the machine that has the CA's key, or make a CA with "
-                "conductorctl pki init\n",
+                "conductorctl: there is no %s: run this on the machine that has the CA's key. If deploy made the "
+                "cluster, that is the machine where it ran, and " DEPLOY_RENEWAL_TEXT
+                " renews the members' certificates. "
+                "Only for a cluster without a CA, run conductorctl pki init\n",
                 files.key);
         return false;
     }

@@ -29,6 +29,7 @@ endforeach()
 oc_add_unit_test(http_stream SOURCES http/stream_test.c ../rpcd/http_helper.c LIBS oc_http llhttp)
 oc_add_unit_test(http_tls SOURCES http/tls_test.c http/http_fixture.c ../rpcd/http_helper.c ../consensus/tls/make_certificate.c
                  LIBS oc_http oc_consensus_peers llhttp Threads::Threads)
+oc_add_unit_test(certificate_expiry SOURCES certificate_expiry_test.c LIBS oc_consensus_peers)
 oc_add_unit_test(http_fairness SOURCES http/fairness_test.c LIBS oc_http)
 oc_add_unit_test(websocket_backlog SOURCES websocket/backlog_test.c LIBS oc_websocket)
 oc_add_unit_test(outbound_pool SOURCES outbound/pool_test.c LIBS oc_outbound)

@@ -57,6 +57,10 @@ static void it_knows_hashes_and_origins(void **state)
     assert_null(block_index_epoch_of(block_index, HEAD_BLOCK + 1));
     assert_false(hash_is_known(block_index_epoch_of(block_index, FIRST_BLOCK - 1)->origin.hash));
     assert_null(block_index_epoch_by_origin(block_index, &(struct block_id){0}));
+    assert_false(block_index_lacks_origins(block_index));
+    history_move(block_index, make_block(HEAD_BLOCK + 50, 2), REWIND_OPERATOR);
+    assert_false(hash_is_known(block_index_recent_epoch(block_index, 0)->origin.hash));
+    assert_false(block_index_lacks_origins(block_index));
 }
 
 static void a_rewind_is_remembered_until_the_blocks_come_back(void **state)

@@ -26,7 +26,7 @@ static void test_good(void **state)
     struct certificates *c = load_certificate(&good, "seq-0");
     int64_t expected_s = time(NULL) + 30 * 86400;
     (void)state;
-    assert_in_range(certificates_expire_s(c), expected_s - 60, expected_s + 60);
+    assert_in_range(certificates_validity(c)->expire_s, expected_s - 60, expected_s + 60);
     certificates_free(c);
 }
 
@@ -37,10 +37,10 @@ static void test_expired(void **state)
     (void)state;
     make_certificate(&expired, "seq-0", -1, &ca);
     struct certificates *c = load_certificate(&expired, "seq-0");
-    assert_true(certificates_expire_s(c) < time(NULL));
-    assert_non_null(strstr(certificates_check_time(c, time(NULL)), "has expired"));
-    assert_null(certificates_check_time(c, time(NULL) - 2 * 86400));
-    assert_non_null(strstr(certificates_check_time(c, time(NULL) - 2000 * 86400), "not valid yet"));
+    assert_true(certificates_validity(c)->expire_s < time(NULL));
+    assert_non_null(strstr(tls_validity_check(certificates_validity(c), time(NULL)), "has expired"));
+    assert_null(tls_validity_check(certificates_validity(c), time(NULL) - 2 * 86400));
+    assert_non_null(strstr(tls_validity_check(certificates_validity(c), time(NULL) - 2000 * 86400), "not valid yet"));
     certificates_free(c);
 }
 

@@ -242,6 +242,8 @@ static void doctor_finds(void **state)
          DOCTOR_WARNING, "restarted 3 times"},
         {"{\"certificate_expires_s\":86400}", "certificate", DOCTOR_ERROR, "conductors expired on 1970-01-02"},
         {"{\"rpc_certificate_expires_s\":86400}", "rpc-certificate", DOCTOR_ERROR, "RPC port expired on 1970-01-02"},
+        {"{\"certificate_expires_s\":9000000000,\"certificate_renewal_s\":1,\"certificate_ca_due_first\":true}",
+         "certificate", DOCTOR_WARNING, "the CA of the certificate"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

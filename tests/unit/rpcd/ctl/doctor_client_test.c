@@ -69,9 +69,10 @@ static void test_each_kind_says_what_cannot_hold(void **state)
         {CLIENT_OP_NODE, false, DOCTOR_OK, "the client is op-node", NULL},
         {CLIENT_UNKNOWN, true, DOCTOR_OK, "not known", "--node.kind"},
         {CLIENT_KONA, false, DOCTOR_WARNING, "committed blocks can be reorged", "-- COMMAND"},
-        {CLIENT_KONA, true, DOCTOR_OK, "kona-node: it gossips", "docs/clients.md"},
+        {CLIENT_KONA, true, DOCTOR_OK, "kona-node: it gossips", "/usr/share/doc/op-conductor/clients.md"},
         {CLIENT_BASE, false, DOCTOR_WARNING, "can drop out", "-- COMMAND"},
-        {CLIENT_BASE, true, DOCTOR_OK, "base-consensus: after a refused commit", "docs/clients.md"},
+        {CLIENT_BASE, true, DOCTOR_OK, "base-consensus: after a refused commit",
+         "/usr/share/doc/op-conductor/clients.md"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
