@@ -213,6 +213,8 @@ is_outside() { [ "$reason" = not_a_member ] && [ "$mode" != join ]; }
 has_come_up() {
     [ "$grade" -ge "$grade_before" ] || return
     case $reason:$grade in ready:2|witness:2|replica:2) return 0 ;; esac
+    # Its head stays old until the chain starts, or until it has synced, which may take hours.
+    if is_replica && [ "$health" = unsafe_lag ]; then return 0; fi
     [ "$(text_of paused)" = true ] || [ "$reason" = drained ] || is_outside || return
     if is_listed || is_outside; then # the other members may not run yet, or must add it
         [ "$grade" -ge 1 ] || [ -z "$NODE_COMMAND" ]
@@ -244,6 +246,7 @@ wait_for_node() {
         fi
         sleep 0.2
     done
+    if is_replica && [ "$health" = unsafe_lag ]; then reason='a replica whose head is still old'; fi
     [ "$reason" != replica ] || reason='a replica that follows the chain'
     if [ -n "$(text_of id)" ] && ! is_outside; then say "$ID runs and is $reason"; return; fi
     if is_replica; then say "$ID runs, and waits to be added with: conductorctl add-nonvoter $ID $(own_address)"; return; fi
