@@ -20,6 +20,8 @@ HERE = pathlib.Path(__file__).resolve().parents[1]
 MACHINE_FILE = "files/usr/share/op-conductor/installer/machine"
 VERSION_FILE = "files/usr/share/op-conductor/installer/version"
 READER_FILE = "files/usr/share/op-conductor/installer/env_file.sh"
+SEED = "clients.hex"  # from which the clients' secrets are derived
+NEW_SECRET, NEW_CA = "jwt.new", "ca.new"  # They exist while a rotation is unfinished.
 DEBIAN_ARCH = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
@@ -89,10 +91,70 @@ def end_last_line(path: pathlib.Path) -> None:
             file.write(b"\n")
 
 
+def write_private(path: pathlib.Path, text: str) -> None:
+    """Replaces the file at once."""
+    path.parent.mkdir(0o700, parents=True, exist_ok=True)
+    with tempfile.NamedTemporaryFile("w", encoding="ascii", dir=path.parent, delete=False) as file:
+        file.write(text)
+        file.flush()
+        os.fsync(file.fileno())
+    os.replace(file.name, path)
+
+
+def read_seed(keys: pathlib.Path) -> bytes:
+    """Returns a new one if there is none."""
+    if not (keys / SEED).exists():
+        return secrets.token_bytes(32)
+    text = (keys / SEED).read_text(encoding="utf-8-sig", errors="replace").strip()
+    if not re.fullmatch("[0-9a-fA-F]{64}", text):
+        raise Failure(f"{keys / SEED} must have 64 hex digits: restore it from your backup")
+    return bytes.fromhex(text)
+
+
+def digest_of(path: pathlib.Path) -> str:
+    """It agrees with `tell` in the survey."""
+    return hashlib.sha256(b"".join(path.read_bytes().split())).hexdigest()
+
+
+def find_differing(path: pathlib.Path, fact: str, hosts: list[Host]) -> list[Host]:
+    """Returns the members that have another file in place of this one."""
+    digest = digest_of(path) if os.access(path, os.R_OK) else None
+    return [host for host in hosts if digest and not host.is_new and host.facts.get(fact, digest) != digest]
+
+
+def check_keys_fit(keys: pathlib.Path, hosts: list[Host]) -> None:
+    """One key that differs may be out of date. If none fits, the list is probably that of another cluster."""
+    members = [host for host in hosts if not host.is_new and "ca.crt" in host.facts]
+    is_foreign = all(find_differing(keys / name, name, members) == members for name in ("ca.crt", "jwt.hex"))
+    if members and is_foreign and not any((keys / name).exists() for name in (NEW_CA, NEW_SECRET)):
+        raise Failure(f"neither {keys / 'ca.crt'} nor {keys / 'jwt.hex'} is what the members have. Is this the "
+                      "cluster.ini of another chain? If not, point KEYS to the cluster's keys. To replace them, use "
+                      "--rotate-ca and --rotate-secret")
+
+
+def describe_differing_keys(keys: pathlib.Path, hosts: list[Host]) -> list[str]:
+    warnings = []
+    for name, marker, flag, next_flag in (("jwt.hex", NEW_SECRET, "--rotate-secret", ", then with --revoke-old-secret"),
+                                          ("ca.crt", NEW_CA, "--rotate-ca", "")):
+        if (keys / marker).exists():
+            warnings.append(f"the rotation of {keys / name} is not finished: run this with {flag}{next_flag}")
+        elif others := [host.name for host in find_differing(keys / name, name, hosts)]:
+            warnings.append(f"{keys / name} differs from that of {', '.join(others)}, which deploy leaves as it is. "
+                            f"To replace it everywhere, run this with {flag}")
+    for host in hosts:
+        for path, fact in ((keys / f"{host.name}.crt", "own.crt"), (keys / "rpc" / f"{host.name}.crt", "rpc.crt")):
+            if find_differing(path, fact, [host]):
+                warnings.append(f"{path} differs from that of {host.name}, which deploy leaves as it is. "
+                                "To renew it, run this with --renew-certificates")
+    return warnings
+
+
 def prepare_keys(keys: pathlib.Path, hosts: list[Host], release: Release, scratch: pathlib.Path) -> pathlib.Path:
     """Returns a copy of the directory, with a certificate for each new host."""
     copy = scratch / "keys"
     old = [host for host in hosts if not host.is_new]
+    if (keys / NEW_CA).exists():
+        raise Failure("no host can join while the CA is being replaced: finish that with --rotate-ca --force")
     if keys.exists():
         shutil.copytree(keys, copy)
     elif old:
@@ -105,7 +167,7 @@ def prepare_keys(keys: pathlib.Path, hosts: list[Host], release: Release, scratc
     for name, place in (("ca.crt", "tls/ca.crt"), ("jwt.hex", "jwt.hex")):
         if not (copy / name).is_file():
             raise Failure(f"{keys} has no {name}")
-        digest = hashlib.sha256(b"".join((copy / name).read_bytes().split())).hexdigest()
+        digest = digest_of(copy / name)
         if old and all(host.facts.get(name) != digest for host in old) and (name in old[0].facts or name == "ca.crt"):
             raise Failure(f"{keys / name} is not what the members have: copy /etc/op-conductor/{place} "
                           f"of {old[0].name} there")

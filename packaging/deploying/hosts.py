@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import dataclasses
+import hashlib
 import ipaddress
 import json
 import os
@@ -9,11 +10,16 @@ import pathlib
 import re
 from typing import Any
 
-from deploying.syntax import Failure, find_mistake, read_lines, split_entry
+from deploying.syntax import HOOK, Failure, find_mistake, read_lines, split_entry
 
 # The installer's answers, and the flag that each of them sets.
 ANSWERS = {"NODE_COMMAND": "node.command", "NODE_RPC": "node.rpc", "EXECUTION_RPC": "execution.rpc", "L1_RPC": "l1.rpc",
            "RPC_PORT": "rpc.port", "CONSENSUS_ADDR": "consensus.addr", "MIN_PEER_COUNT": "healthcheck.min-peer-count"}
+EXECUTION_SETTINGS = ("EXECUTION_COMMAND", "EXECUTION_INIT")
+# deploy fills these in. ${name} belongs to a shell.
+PLACEHOLDER = re.compile(r"(?<![${])\{(?:(?P<kind>file|template):(?P<path>[^{}]+)|[a-z][a-z0-9_-]*(?::[^{}]*)?)\}")
+# The operator must replace these. PEERS and FLAGS come from the examples of cluster.ini and of the manual.
+LEFT_OVER = re.compile(r"<[A-Za-z][\w.-]*>|<[A-Z][A-Z0-9_ -]*>|(?<=[= ])(?:PEERS|FLAGS)(?![^\s,])")
 NODE_PREFIXES = ("OP_NODE_", "KONA_NODE_", "BASE_NODE_")
 ROLES = ("sequencer", "witness", "standby", "replica")
 ROLE_FLAGS = {"witness": "raft.witness", "replica": "raft.replica"}
@@ -31,6 +37,14 @@ def is_true(value: str | None) -> bool:
     return (value or "").lower() in TRUE
 
 
+@dataclasses.dataclass
+class File:
+    source: pathlib.Path | bytes = dataclasses.field(repr=False)
+    digest: str
+    user: str
+    is_program: bool
+
+
 @dataclasses.dataclass(eq=False)
 class Host:
     name: str
@@ -45,6 +59,11 @@ class Host:
     was_stopped: bool = False  # is_stopped before this run, whose restart ends that
     warnings: set[str] = dataclasses.field(default_factory=set)
     listed_replicas: set[str] = dataclasses.field(default_factory=set)  # the names of all replicas in its list
+    filled: dict[str, str] = dataclasses.field(default_factory=dict)  # the values whose placeholders are filled in
+    files: dict[str, File] = dataclasses.field(default_factory=dict)  # by their paths on the host
+    own_programs: list[str] = dataclasses.field(default_factory=list)  # of the service, if deploy does not copy them
+    service: str = ""  # the unit of the execution client
+    execution_program: str = ""  # changes whenever a program of that service does
 
     def setting(self, flag: str) -> str | None:
         return next((text[len(flag) + 1:] for text in reversed(self.settings) if text.startswith(f"{flag}=")), None)
@@ -67,6 +86,27 @@ class Host:
             text = f"[{text}]"
         return text if re.search(r":\d+$", text) else f"{text}:{DEFAULT_PORT}"
 
+    @property
+    def network_name(self) -> str:
+        return self.address.rpartition(":")[0]
+
+    @property
+    def node_command(self) -> str:
+        command = self.setting("node.command")
+        return self.filled.get("NODE_COMMAND", "") if command is None else command
+
+    @property
+    def present_files(self) -> list[str]:
+        return self.facts.get("files", "").split()
+
+    @property
+    def missing_files(self) -> list[str]:
+        return [path for path in self.files if path not in self.present_files]
+
+    @property
+    def changes_service(self) -> bool:
+        return bool(self.service) and hashlib.sha256(self.service.encode()).hexdigest() != self.facts.get("service")
+
     def json(self, fact: str) -> dict[str, Any]:
         return dict(json.loads(self.facts.get(fact) or "{}"))
 
@@ -77,6 +117,15 @@ class Host:
     @property
     def reloadable(self) -> set[str]:
         return {setting["name"] for setting in self.json("settings").get("settings", []) if setting["reloads"]}
+
+    def running(self, flag: str) -> str:
+        """Returns the value that is in effect."""
+        values = {setting["name"]: setting["value"] for setting in self.json("settings").get("settings", [])}
+        return str(values.get(flag) or "")
+
+    @property
+    def manages_node(self) -> bool:
+        return any(child["name"] == "op-node" for child in self.status.get("children", []))
 
     @property
     def leader(self) -> str:
@@ -139,7 +188,8 @@ def read_sections(path: pathlib.Path) -> list[Host]:
     for where, line in read_lines(path):
         section = sections[-1]
         name, value = split_entry(line)
-        known = {*ANSWERS, "NODE_ENV_FILE", *(("ADDRESS", "SSH", "ROLE") if section.name else ("KEYS", "SSH_OPTIONS"))}
+        known = {*ANSWERS, *EXECUTION_SETTINGS, "NODE_ENV_FILE",
+                 *(("ADDRESS", "SSH", "ROLE") if section.name else ("KEYS", "SSH_OPTIONS"))}
         if heading := re.fullmatch(r"\[\s*([^\s@/=,\]]+)\s*\]([#;].*)?", line):
             if any(other.name == heading[1] for other in sections):
                 raise Failure(f"{where}: {heading[1]} is listed twice")
@@ -166,6 +216,12 @@ def read_sections(path: pathlib.Path) -> list[Host]:
     return sections
 
 
+def check_left_overs(path: pathlib.Path) -> None:
+    for where, line in read_lines(path):
+        if not re.match(HOOK, line) and (left_over := LEFT_OVER.search(line)):
+            raise Failure(f"{where} still has the placeholder {left_over[0]}: replace it with the real value")
+
+
 def check_contradictions(host: Host, common: Host, own: Host) -> None:
     if host.role not in ROLES:
         raise Failure(f"the ROLE of {host.name} must be one of: {', '.join(ROLES)}")
@@ -176,6 +232,12 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
     if host.role == "witness" and (has_command or own.env_files or any(own.variables.values())):
         raise Failure(f"{host.name} is a witness, which runs no op-node: remove NODE_COMMAND, NODE_ENV_FILE and "
                       "op-node's variables from its section")
+    if host.role == "witness" and own.values.get("EXECUTION_COMMAND"):
+        raise Failure(f"{host.name} is a witness, which needs no execution client: remove its EXECUTION_COMMAND")
+    if own.values.get("EXECUTION_INIT") and not host.values.get("EXECUTION_COMMAND"):
+        raise Failure(f"{host.name} has an EXECUTION_INIT, but no EXECUTION_COMMAND")
+    if PLACEHOLDER.search(host.setting("node.command") or ""):
+        raise Failure(f"SET=node.command of {host.name} cannot have placeholders: write NODE_COMMAND instead")
     if host.setting("raft.server.id") not in (None, host.name):
         raise Failure(f"SET=raft.server.id contradicts [{host.name}], which names the member: remove that SET line")
     for name, flag in ANSWERS.items():
@@ -191,6 +253,9 @@ def make_replica(host: Host, common: Host, own: Host) -> None:
         if "NODE_COMMAND" not in own.values and own.setting("node.command") is None:
             raise Failure(f"{host.name} is a replica, which does not get the sequencers' NODE_COMMAND: give its "
                           "section one without sequencer flags, or the line NODE_COMMAND= if you run op-node yourself")
+    if common.values.get("EXECUTION_COMMAND") and "EXECUTION_COMMAND" not in own.values:
+        raise Failure(f"{host.name} is a replica, which does not get the sequencers' EXECUTION_COMMAND: give its "
+                      "section one, or the line EXECUTION_COMMAND= if you run that client yourself")
     for flag in VOTER_FLAGS:
         if own.setting(flag) not in (None, "", "false"):
             raise Failure(f"{host.name} is a replica, which never votes: remove SET={flag} from its section")
@@ -269,7 +334,8 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
             raise Failure(f"two hosts have the address {host.address}")
         check_contradictions(host, common, own)
         if host.role == "witness":
-            host.values.pop("NODE_COMMAND", None)
+            for name in ("NODE_COMMAND", *EXECUTION_SETTINGS):
+                host.values.pop(name, None)
         if host.values.get("ROLE") == "witness":
             host.settings += ["raft.witness=true", "node.command="]
         if host.role == "replica":

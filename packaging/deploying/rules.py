@@ -104,6 +104,14 @@ def obstacle_to_start(hosts: list[Host]) -> str:
     return ""
 
 
+def has_other_ports(hosts: list[Host]) -> bool:
+    """Whether the list gives every running member other ports, as that of a second cluster on these hosts must."""
+    members = find_members(hosts)
+    differs = [members[host.name].address.rpartition(":")[2] != host.address.rpartition(":")[2] and
+               "OP_CONDUCTOR_RPC_PORT" in host.changes for host in hosts if host.leader and host.name in members]
+    return bool(differs) and all(differs)
+
+
 def obstacle_to_roles(hosts: list[Host], replicas: list[Host]) -> str:
     """Keeps a mistake in the list from taking a vote away, or from giving the sequencer key to a replica."""
     members, joined = find_members(hosts), find_members(hosts, replicas=True)
@@ -146,18 +154,30 @@ def first_list(host: Host, hosts: list[Host]) -> str:
     return ",".join(f"{name}={address}" for name, address in addresses.items())
 
 
+def maintains_list(host: Host) -> bool:
+    """Whether deploy keeps the host's --raft.initial-members up to date. Otherwise the operator does."""
+    return not host.facts.get("optional") and host.setting("raft.initial-members") is None
+
+
 def has_stale_list(host: Host, hosts: list[Host]) -> bool:
     """Whether its --raft.initial-members has the old address of a replaced member, or a former voter that is a replica.
 
     If the old machine returned while the new one restarts, this host as the leader would give it the seat back.
     """
-    if host.facts.get("optional") or host.setting("raft.initial-members") is not None:
-        return False  # The operator maintains these lists.
+    if not maintains_list(host):
+        return False
     members = find_members(hosts)
     listed = parse_members(host.facts.get("list", ""))
     return bool(host.listed_replicas.intersection(listed)) or any(
         name in members and members[name].is_alive and members[name].address != address
         for name, address in listed.items())
+
+
+def will_have_stale_list(host: Host, hosts: list[Host]) -> bool:
+    """Like has_stale_list, but for the time after the new hosts have replaced the dead members of their names."""
+    listed = parse_members(host.facts.get("list", "")) if maintains_list(host) else {}
+    return has_stale_list(host, hosts) or any(
+        other.is_new and listed.get(other.name, other.address) != other.address for other in hosts)
 
 
 def must_join(host: Host, members: dict[str, Member]) -> bool:

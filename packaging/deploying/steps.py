@@ -2,38 +2,44 @@
 from __future__ import annotations
 
 import dataclasses
-import io
 import pathlib
 import re
-import tarfile
+import shlex
 import time
 from typing import Callable
 
 from deploying import canary, rules
+from deploying.clients import STORE, SUPERVISOR_USER
 from deploying.files import Release
-from deploying.hosts import ANSWERS, Host
-from deploying.ssh import CALL_TIMEOUT_S, SSH_FAILED, RemoteFailure, check_host, remote, survey
-from deploying.syntax import Failure, join_entry
+from deploying.hosts import Host
+from deploying.installer_input import gather_files, pack, stand_in_for_files, write_answers
+from deploying.ssh import (CALL_TIMEOUT_S, SSH_FAILED, RemoteFailure, call_on_host, check_host, remote, ssh_command,
+                           survey, upload)
+from deploying.syntax import Failure
 
-OF_ARCHIVE = ("install", "bin", "libexec", "files")  # not all of its directory: the CA's key may lie there
-INSTALL_TIMEOUT_S = 900  # and the waits
+INSTALL_TIMEOUT_S = 1800  # and the waits
 SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
 NEEDS_RESTART = 75  # the exit code of install --no-restart
 GOSSIP_BLOCKS = 10  # Enough to replace a leader that publishes nothing, and to assess its successor.
 USAGE_ERROR = 2  # the exit code of conductorctl
 NO_SUCH_VERSION = str(2 ** 52)
 CONDUCTORCTL = '/usr/bin/conductorctl "$@"'
-# Many machines run no programs in /tmp.
+# Many machines run no programs in /tmp. The arguments are the installer, or a function of host.sh.
 INSTALL = """
 place=$(mktemp -d /var/lib/op-conductor-deploy.XXXXXX) || exit
 trap 'rm -rf "$place"' EXIT
 trap '' HUP PIPE
-cd "$place" && tar -xzo -m -f - && ./install --yes --answers answers "$@"
+cd "$place" && tar -xzo -m -f - && sed -i "s|@PLACE@|$place|" answers && . ./host.sh && "$@"
 """
 
 
 def say(text: str) -> None:
     print(f"deploy: {text}", flush=True)
+
+
+def show(said: str) -> None:
+    for line in said.splitlines():
+        print(f"    {line}", flush=True)
 
 
 @dataclasses.dataclass
@@ -75,39 +81,24 @@ class Job:
             self.survey()
 
     def install(self, host: Host, *flags: str, reload_only: bool = False) -> str:
-        answers = [*((name, value) for name, value in host.values.items() if name in ANSWERS),
-                   *(("SET", setting) for setting in host.settings)]
-        files = {name: self.release.archive_for(host) / name for name in OF_ARCHIVE}
-        if reload_only:
-            answers = [(name, value) for name, value in answers
-                       if ANSWERS.get(name, value.partition("=")[0]) in host.reloadable]
-            flags += ("--no-restart",)
-        else:
-            answers += host.variables.items()
-            flags += ("--upgrade",)
-            if host.role == "replica":  # The installer takes only the address from this list.
-                answers += [] if host.has_cluster else [("MEMBERS", f"{host.name}={host.address}")]
-            elif host.needs_list:
-                answers.append(("MEMBERS", rules.first_list(host, self.hosts)))
-            elif rules.has_stale_list(host, self.hosts):
-                answers.append(("SET", f"raft.initial-members={rules.first_list(host, self.hosts)}"))
-        if host.is_new and host.has_keys and self.keys:  # a member keeps its keys
-            answers.append(("KEYS", "keys"))
-            own = ("ca.crt", "jwt.hex", f"{host.name}.crt", f"{host.name}.key")
-            files.update({f"keys/{name}": self.keys / name for name in own})
+        files = gather_files(host, self.release, self.keys)
+        answers = write_answers(host, self.hosts, reload_only, has_keys="keys/ca.crt" in files)
+        command = ["./install", "--yes", "--answers", "answers", "--wait"]
+        if "--dry-run" in flags:
+            for path, contents in stand_in_for_files(host).items():
+                files[path[len(STORE) + 1:]] = contents
+                answers = answers.replace(path, path.replace(STORE, "@PLACE@"))
+        elif not reload_only:
+            command = ["change", "yes" if host.is_well else "no"]
+            host.facts["unproven"] = "yes"
+            if host.changes_service:
+                files["service"] = host.service.encode()
+        flags += ("--no-restart",) if reload_only else ("--upgrade",)
         if not reload_only and (package := self.release.package_for(host)):
             files[f"package{package.suffix}"] = package.resolve()
             flags += (f"--{package.suffix[1:]}", f"package{package.suffix}")
-        data = io.BytesIO()
-        with tarfile.open(fileobj=data, mode="w:gz", compresslevel=1) as tar:
-            for name, path in files.items():
-                tar.add(path, name)
-            text = "".join(f"{join_entry(*answer)}\n" for answer in [("ID", host.name), *answers]).encode()
-            entry = tarfile.TarInfo("answers")
-            entry.size, entry.mode = len(text), 0o600
-            tar.addfile(entry, io.BytesIO(text))
-        return remote(host, INSTALL, "--wait", str(self.wait_s), *flags, data=data.getvalue(),
-                      timeout_s=INSTALL_TIMEOUT_S + 2 * self.wait_s)
+        return remote(host, INSTALL, *command, str(self.wait_s), *flags,
+                      data=pack({**files, "answers": answers.encode()}), timeout_s=INSTALL_TIMEOUT_S + 4 * self.wait_s)
 
     def plan(self, host: Host) -> str:
         """Validates the host's settings, and notes what would change. Returns the installer's output."""
@@ -119,7 +110,7 @@ class Job:
             raise Failure(f"{host.name} would make a CA of its own: to turn on TLS, follow docs/access.md")
         host.changes = set(re.findall(r"^would set: (\w+)", said, re.M))
         host.needs_restart = bool(re.search(r"would (write|install)", said) or host.changes - reloadable_variables(host)
-                                  or self.release.has_old_installer(host))
+                                  or host.changes_service or self.release.has_old_installer(host))
         host.was_stopped |= host.is_stopped
         if host.is_stopped and host.needs_restart:
             say(f"warning: {host.name}: an operator has stopped it or its op-node, and its restart ends that stop")
@@ -127,8 +118,28 @@ class Job:
 
     def change(self, host: Host, what: str, reload_only: bool = False) -> None:
         say(f"{host.name}: {what}")
-        for line in self.install(host, reload_only=reload_only).splitlines():
-            print(f"    {line}", flush=True)
+        paths = [path for path in host.missing_files if not reload_only or host.files[path].user == SUPERVISOR_USER]
+        if paths:
+            show(f"copying {', '.join(dict.fromkeys(path.rpartition('/')[2] for path in paths))}")
+        for path in paths:
+            upload(host, path)
+        show(self.install(host, reload_only=reload_only))
+
+    def settle(self, host: Host) -> None:
+        """Keeps the host's last change for good."""
+        if host.facts.pop("unproven", None):
+            call_on_host(host, self.release.reader, "settle")
+
+    def undo(self, host: Host) -> None:
+        """Takes the host's last change back, unless that has proved itself before, or the restart is too risky."""
+        obstacle = "this run has not changed it"
+        if "unproven" in host.facts:
+            obstacle = self.wait_for(lambda: rules.obstacle_to_restart(host, self.hosts, self.had_leader), True)
+        if obstacle:
+            say(f"{host.name}: keeps its settings, because {obstacle}")
+            return
+        say(f"{host.name}: is rolled back")
+        show(call_on_host(host, self.release.reader, "undo", str(self.wait_s), timeout_s=INSTALL_TIMEOUT_S))
 
     def wait_for(self, find_obstacle: Callable[[], str], is_brief: bool = False, limit_s: float = 0,
                  about: Host | None = None) -> str:
@@ -295,9 +306,10 @@ def test_canary(job: Job, host: Host, left: list[Host]) -> bool:
         error = move_leadership(job, fallback)
         say(f"{fallback}: did not get leadership back: {error}" if error else f"{fallback}: leads")
     if problem:
+        job.undo(host)
         waiting = [other.name for other in left if other.needs_restart or other.changes]
         raise Failure(f"the canary {host.name} has failed: {problem}. Check its sequencer key, its signer and its "
-                      f"peers. It keeps the new settings. Not changed: {', '.join(waiting) or 'no host'}. "
+                      f"peers. Not changed: {', '.join(waiting) or 'no host'}. "
                       "Correct the settings and run this again, or skip the test with --no-canary")
     return True
 
@@ -377,6 +389,7 @@ def update_members(job: Job, left: list[Host]) -> str:
         left.remove(host)
         if host.needs_restart and job.needs_canary and not host.ssh_error:
             job.needs_canary = not test_canary(job, host, left)
+        job.settle(host)
     return ""
 
 
@@ -408,8 +421,11 @@ def update_replica(job: Job, host: Host) -> str:
         if not is_excused(host, e) or (host.status and not host.runs_as_replica):
             return str(e)
         say(f"warning: {e}")
+    else:
+        job.settle(host)
     problem = job.wait_for(lambda: join_replica(job, host), about=host)
-    if not problem and host.reason != "replica":  # It may need hours to sync, which is no reason to wait.
+    # It may need hours to sync, which is no reason to wait.
+    if not problem and host.reason != "replica" and rules.is_sequencing(job.hosts):
         job.wait_for(lambda: "" if host.reason == "replica" else host.reason, is_brief=True, about=host)
     return problem
 
@@ -445,6 +461,8 @@ def describe_replicas(job: Job) -> None:
             say(f"{host.name}: {host.status['version']}, replica")
         elif not host.runs_as_replica:
             say(f"warning: {host.name}: is not a replica yet")
+        elif host.status.get("health_reason") == "unsafe_lag" and not rules.is_sequencing(job.hosts):
+            say(f"{host.name}: {host.status['version']}, replica, waits for blocks")
         else:
             say(f"warning: {host.name}: this replica does not follow the chain: {host.reason}")
         if host.name in members:
@@ -463,6 +481,7 @@ def carry_out(job: Job) -> None:
         observe_gossip(job)
     for host in new:
         job.change(host, "setting up")
+        job.settle(host)
     if job.had_leader:  # first, so that the restarts can count on the new members
         add_members(job)
         for host in new:  # The old hosts need a canary of their own, because they may get other changes.
@@ -484,8 +503,6 @@ def carry_out(job: Job) -> None:
         describe_members(job.hosts)
     of_replicas = update_replicas(job)
     describe_replicas(job)
-    if not problem:
-        explain_halt_or_pause(job.reached)
     skipped = [f"{host.name} is unreachable and was skipped. Run this again when it is back, or replace it "
                "(docs/everyday.md#replace-a-node)" for host in job.hosts if host.ssh_error]
     if problem or of_replicas or skipped:
@@ -523,3 +540,4 @@ def explain_halt_or_pause(hosts: list[Host]) -> None:
         say("the Go op-conductor is in charge. For the next steps, see docs/migrate.md")
     elif all(host.reason in ("paused", "witness") for host in hosts):
         say("the cluster is paused. To start the chain, run on one host: sudo conductorctl unpause")
+        show(shlex.join([*ssh_command(hosts[0]), "sudo", "conductorctl", "unpause"]))

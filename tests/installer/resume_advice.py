@@ -33,7 +33,7 @@ def installer_says(halt_kind, is_new=True):
 
 def deploy_says(halt_kind):
     """Only one host has learnt of the halt."""
-    hosts = [Host("a"), Host("b")]
+    hosts = [Host("a", {"ADDRESS": "a"}), Host("b")]
     hosts[0].facts, hosts[1].facts = {"status": status(None)}, {"status": status(halt_kind)}
     with contextlib.redirect_stdout(io.StringIO()) as output:
         steps.explain_halt_or_pause(hosts)

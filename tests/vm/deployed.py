@@ -1,8 +1,11 @@
 """One command sets up three machines over ssh, changes them and upgrades them."""
 import base64
 import hashlib
+import itertools
 import json
+import os
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -55,6 +58,14 @@ class Operator:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         assert done.returncode == code, done.stdout
         return done.stdout
+
+    def interrupt(self, *flags, after_lines):
+        """Kills deploy and its ssh when it has reported this many steps on hosts."""
+        with subprocess.Popen(["./deploy", "cluster.ini", *flags], cwd=self.home, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, start_new_session=True) as process:
+            lines = list(itertools.islice((line for line in process.stdout if b"deploy: vm" in line), after_lines))
+            os.killpg(process.pid, signal.SIGKILL)
+        assert len(lines) == after_lines, lines
 
     def change_file(self, path, change):
         """Makes another release of the archive."""

@@ -85,11 +85,13 @@ def install(c, archive):
     operator.write_list()
     write_key(operator.home / "op-node.env")
     reader.add_tool("editor", f'for file; do cat "{operator.home}/$file" > "$file"; done')
-    shutil.copy(archive, c.scratch)
+    home = c.scratch / "workstation"
+    home.mkdir()
+    shutil.copy(archive, home)
     with key_stays_off_command_lines(c):
-        said = reader.at_workstation(set_up, c.scratch)
+        said = reader.at_workstation(set_up, home)
     assert KEY not in said and "every user" not in said, said
-    [operator.home] = c.scratch.glob("op-conductor-*")
+    operator.home = home
     reader.on(c.vms[0], start)
     c.wait_moving()
     start_chain(c)
@@ -158,15 +160,25 @@ def count_renewals(vm):
 
 
 def rotate_secret(c, reader):
-    copy, add, swap, revoke = blocks("access.md#rotate-the-jwt-secret")
-    old = token_of(c.vms[0])
-    for edit in (add, swap, revoke):
-        reader.at_workstation(edit)
-        for vm in c.vms:
-            reader.at_workstation(copy, HOST=vm.address)
-            assert (token_of(vm) == old) == (edit is add)
-            assert http_status(vm, old) == (401 if edit is revoke else 200)
-    assert all(http_status(vm, token_of(c.vms[0])) == 200 for vm in c.vms)
+    add, revoke = blocks("access.md#rotate-the-jwt-secret")
+    operator, old = reader.operator, token_of(c.vms[0])
+    c.vms[1].shell("systemd-run --unit=caller --setenv=URL=http://any:$(conductorctl token node)@vm1 sleep 600")
+    assert "nothing was revoked" in operator.deploy("--revoke-old-secret", code=1)
+    for count in (2, 5):
+        operator.interrupt("--rotate-secret", after_lines=count)
+        assert "not every host signs" in operator.deploy("--revoke-old-secret", code=1)
+    assert "is not finished" in operator.deploy()
+    reader.at_workstation(add)
+    new = token_of(c.vms[0])
+    reader.at_workstation(add)
+    assert new != old and all((token_of(vm), http_status(vm, old)) == (new, 200) for vm in c.vms)
+
+    assert "sleep on vm2 still has an old token" in operator.deploy("--revoke-old-secret", code=1)
+    c.vms[1].shell("systemctl stop caller")
+    operator.interrupt("--revoke-old-secret", after_lines=1)
+    reader.at_workstation(revoke)
+    assert all((http_status(vm, old), http_status(vm, new)) == (401, 200) for vm in c.vms)
+    assert "warning" not in operator.deploy()
 
 
 def enable_https(c, reader):
@@ -180,12 +192,21 @@ def enable_https(c, reader):
             cl.wait_for(lambda: ssl.get_server_certificate((vm.address, 8547)) == (keys / f"{vm.name}.crt").read_text(),
                         20, "the new RPC certificate")
         assert (http_status(vm, token_of(vm)), http_status(vm, token_of(vm), keys / "ca.crt")) == (403, 200)
+    served = [ssl.get_server_certificate((vm.address, 8547)) for vm in c.vms]
+    reader.operator.deploy("--renew-certificates")
+    for vm, before in zip(c.vms, served):
+        assert before != ssl.get_server_certificate((vm.address, 8547)) == (keys / f"{vm.name}.crt").read_text()
+        assert http_status(vm, token_of(vm), keys / "ca.crt") == 200
+    assert "https://any:TOKEN@" in reader.operator.deploy()
 
 
-def renew_to_other_names(c, reader, put, invite):
+def renew_to_other_names(c, reader, invite):
     """The members change to fully qualified names. Then one gets certificates that do not fit those of the others."""
+    put = [f"sudo install -m 600 -o op-conductor-supervisor NAME.crt NAME.key ca.crt {ETC}/tls"]
+
     def issue(vm, *names):
         reader.at_workstation([
+            "bin/conductorctl pki issue NAME keys",
             f"openssl req -new -key keys/NAME.key -subj /O=team -addext subjectAltName=DNS:{',DNS:'.join(names)} | "
             "openssl x509 -req -copy_extensions copy -CA keys/ca.crt -CAkey keys/ca.key -out keys/NAME.crt",
             f"scp keys/NAME.crt keys/NAME.key keys/ca.crt {vm.address}:"], NAME=vm.name)
@@ -194,6 +215,8 @@ def renew_to_other_names(c, reader, put, invite):
 
     assert all(issue(vm, "NAME", "NAME.a.example") for vm in c.vms) and all(issue(vm, "NAME.a.example") for vm in c.vms)
     vm, before = c.vms[1], looks(c)
+    said = reader.operator.deploy("--renew-certificates", code=1)
+    assert "would disconnect" in said and not c.vms[0].status()["certificates_refused"], said
     said = reader.on(vm, [f"! {invite[0]}"])
     assert "would disconnect" in said and "went back" in said, said
     assert not issue(vm, "NAME.b.example")
@@ -209,21 +232,23 @@ def renew_to_other_names(c, reader, put, invite):
 
 def play_access(c, archive):
     operator, reader = deploy_cluster(c, archive)
-    issue, put, check, invite = blocks("access.md#issue-or-renew-a-certificate")
-    trust_both, use_new, trust_new = blocks("access.md#rotate-the-ca")
-    old_ca = (operator.home / "keys/ca.crt").read_text()
+    renew, invite = blocks("access.md#issue-or-renew-a-certificate")
+    [rotate] = blocks("access.md#rotate-the-ca")
+    old_ca, before = (operator.home / "keys/ca.crt").read_text(), list(map(count_renewals, c.vms))
+    reader.at_workstation(["bin/conductorctl pki issue vm2 keys"])
+    assert "keys/vm2.crt differs from that of vm2" in operator.deploy()
+    misses_no_block(c, "renewal", lambda: reader.at_workstation(renew))
+    assert all(count_renewals(vm) > count for vm, count in zip(c.vms, before)) and "warning" not in operator.deploy()
 
-    def renew_all():
-        for vm in c.vms:
-            before = count_renewals(vm)
-            reader.at_workstation(issue, NAME=vm.name, HOST=vm.address)
-            reader.on(vm, put + check)
-            assert count_renewals(vm) > before and not vm.status()["certificates_refused"]
+    def rotate_ca():
+        for count in (1, 4, 7):  # in each of its three steps
+            operator.interrupt("--rotate-ca", after_lines=count)
+        assert "is not finished" in operator.deploy("--renew-certificates", code=1)
+        reader.at_workstation(rotate)
 
-    for step in (trust_both, use_new, trust_new):
-        reader.at_workstation(step)
-        misses_no_block(c, "renewal while the CA rotates", renew_all)
-    assert all(old_ca not in vm.shell(f"cat {ETC}/tls/ca.crt") for vm in c.vms)
+    misses_no_block(c, "rotation of the CA, with interruptions", rotate_ca)
+    new_ca = (operator.home / "keys/ca.crt").read_text()
+    assert new_ca != old_ca and all(vm.shell(f"cat {ETC}/tls/ca.crt") == new_ca for vm in c.vms)
     misses_no_block(c, "JWT rotation", lambda: rotate_secret(c, reader))
     misses_no_block(c, "HTTPS", lambda: enable_https(c, reader))
 
@@ -240,7 +265,7 @@ def play_access(c, archive):
     standby.shell(f"conductorctl add-voter {standby.name}")
     standby.shell(f"op-conductor-install --uninstall && rm -r {ETC} /var/lib/op-conductor")
     misses_no_block(c, "deploy sets a host up with the rotated keys", operator.deploy)
-    misses_no_block(c, "certificates for another domain", lambda: renew_to_other_names(c, reader, put, invite))
+    misses_no_block(c, "certificates for another domain", lambda: renew_to_other_names(c, reader, invite))
 
 
 def play_plaintext(c, archive):

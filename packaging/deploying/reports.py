@@ -1,0 +1,75 @@
+"""What deploy tells the operator: the plan for each host, and how to connect everything else to the cluster."""
+from __future__ import annotations
+
+import pathlib
+
+from deploying import peers, rules
+from deploying.hosts import Host, is_true
+
+
+def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
+    """The installer's output, which comes before these lines, has the settings."""
+    lines = []
+    for path in host.missing_files:
+        source = host.files[path].source
+        lines.append(f"would copy: {source if isinstance(source, pathlib.Path) else 'a generated file'} to {path}")
+    programs = ["op-conductor"]
+    if host.node_command or (host.manages_node and host.setting("node.command") is None):
+        programs.append("op-node")
+    if host.changes_service:
+        lines.append("would write: /etc/systemd/system/op-execution.service")
+        programs.append("the execution client")
+    if host.is_new:
+        return [*lines, f"would start: {', '.join(programs)}"]
+    if host.needs_restart or rules.will_have_stale_list(host, hosts):
+        return [*lines, f"would restart: {', '.join(programs)}{', after handing leadership over' * host.sequences}"]
+    return [*lines, "would reload, and restart nothing" if host.changes else "would change nothing"]
+
+
+def describe_ports(host: Host) -> list[tuple[str, str]]:
+    """Returns each port, and who must reach it."""
+    is_replica, has_clients = host.role == "replica", host.role != "witness"
+    ports = [(host.address.rpartition(":")[2], "the other hosts"),
+             (host.running("rpc.port") or "8547",
+              "operators" if is_replica or not has_clients else "op-batcher, load balancers and operators")]
+    if is_true(host.running("metrics.enabled")):
+        ports.append((host.running("metrics.port"), "Prometheus"))
+    if peers.find_keyed([host], "NODE_COMMAND"):
+        ports.append((str(peers.NODE_PORT), "the other hosts and your RPC nodes"))
+    if peers.find_keyed([host], "EXECUTION_COMMAND"):
+        ports.append((str(peers.EXECUTION_PORT), "your RPC nodes" if is_replica else "the other sequencers"))
+    if host.service and not is_replica:
+        ports.append(("8545", "the proxy for users' transactions, if the execution client has the examples' flags"))
+    return ports
+
+
+def describe_connections(hosts: list[Host], seed: bytes) -> list[str]:
+    """It has no token, because this output often ends up in a log."""
+    like = next(host for host in hosts if not host.ssh_error)
+
+    def url(host: Host) -> str:
+        known = like if host.ssh_error else host
+        scheme = "https" if known.running("rpc.tls.cert") else "http"
+        login = "any:TOKEN@" if "jwt.hex" in known.facts else ""
+        return f"{scheme}://{login}{host.network_name}:{known.running('rpc.port') or 8547}"
+
+    urls = ",".join(url(host) for host in hosts if host.role in ("sequencer", "standby"))
+    lines = ["op-batcher needs these flags" + ("; for TOKEN, run: sudo conductorctl token batcher" * ("TOKEN" in urls)),
+             f"    --rollup-rpc={urls}", f"    --l2-eth-rpc={urls}"]
+    if targets := [f"{host.network_name}:{known.running('metrics.port')}" for host in hosts
+                   if is_true((known := like if host.ssh_error else host).running("metrics.enabled"))]:
+        lines += ["Prometheus needs these targets", f"    {targets}"]
+    replicas = [host for host in hosts if host.role == "replica"]
+    if keyed := peers.find_keyed(replicas, "EXECUTION_COMMAND"):
+        lines += ["your RPC nodes' execution clients need these peers",
+                  *(f"    {peers.execution_address(seed, host)}" for host in keyed)]
+    if keyed := peers.find_keyed(hosts, "NODE_COMMAND"):
+        lines += ["their op-nodes get gossip from these", *(f"    {peers.node_address(seed, host)}" for host in keyed)]
+    names: dict[tuple[str, str], list[str]] = {}
+    for host in hosts:
+        for port in describe_ports(host):
+            names.setdefault(port, []).append(host.name)
+    lines.append("open these TCP ports")
+    lines += [f"    {port} on {'all hosts' if len(on) == len(hosts) else ', '.join(on)}: to {callers}"
+              for (port, callers), on in names.items()]
+    return lines

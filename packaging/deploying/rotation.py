@@ -1,0 +1,218 @@
+"""Replaces the JWT secret, the certificates or the CA of a running cluster, by reloads alone.
+
+Each step reaches every host before the next one begins, and leaves a host as it is if that has come further. The new
+secret or CA is saved in the directory of the keys first. A second run therefore continues an interrupted one.
+"""
+from __future__ import annotations
+
+import base64
+import ipaddress
+import pathlib
+import re
+import secrets
+import shutil
+import ssl
+import tempfile
+from typing import Callable, Dict
+
+from deploying import rules
+from deploying.files import NEW_CA, NEW_SECRET, write_private
+from deploying.hosts import Host
+from deploying.ssh import RemoteFailure, call_on_host
+from deploying.steps import Job, say
+from deploying.syntax import Failure
+
+SECRET, CA, CERT, KEY = "RPC_JWT_SECRET", "CONSENSUS_TLS_CA", "CONSENSUS_TLS_CERT", "CONSENSUS_TLS_KEY"
+RPC_CERT, RPC_KEY = "RPC_TLS_CERT", "RPC_TLS_KEY"
+Files = Dict[str, str]  # contents, by the variable that names the file
+# In DER: the identifier of the extension subjectAltName, the optional flag `critical`, and the two headers of its list.
+ALTERNATIVE_NAMES = re.compile(rb"\x06\x03\x55\x1d\x11(?:\x01\x01\xff)?\x04(?:[\x00-\x7f]|\x81.|\x82..)"
+                               rb"\x30(?:[\x00-\x7f]|\x81.|\x82..)", re.S)
+DNS_NAME, IP_ADDRESS = b"\x82", b"\x87"
+
+
+def choose_hosts(job: Job) -> list[Host]:
+    """A member that is left out could no longer work with the others, so that needs --force."""
+    listed = job.hosts + job.replicas
+    members = {*rules.find_members(job.hosts), *rules.find_members(job.hosts, replicas=True)}
+    problems = [*(f"{host.name} is unreachable" for host in listed if host.ssh_error),
+                *(f"{host.name} is not set up" for host in listed if host.is_new),
+                *(f"the member {name} is not in the list" for name in sorted(members - {host.name for host in listed}))]
+    if problems and not job.force:
+        raise Failure(f"{', and '.join(problems)}. Fix that, or leave it out with --force")
+    for problem in problems:
+        say(f"warning: {problem}, and keeps its keys")
+    hosts = [host for host in job.all_reached if not host.is_new]
+    if not hosts:
+        raise Failure("no listed host has a conductor")
+    return hosts
+
+
+def read_files(job: Job, hosts: list[Host], needed: str, *more: str) -> dict[Host, Files]:
+    present = {}
+    for host in hosts:
+        said = call_on_host(host, job.release.reader, "print_key_files", needed, *more)
+        present[host] = {name: base64.b64decode(text).decode(errors="replace")
+                         for name, text in re.findall(r"^([A-Z_]+)=(\S*)$", said, re.M)}
+        if needed not in present[host]:
+            raise Failure(f"{host.name} has no {'JWT secret' if needed == SECRET else 'certificate'}: "
+                          "access.md in the manual explains how to enable it")
+    return present
+
+
+def roll_out(job: Job, present: dict[Host, Files], what: str, choose: Callable[[Host, Files], Files]) -> None:
+    """It also reloads a host that has the files already, because an interrupted run may not have."""
+    for host, files in present.items():
+        new = choose(host, files)
+        call_on_host(host, job.release.reader, "put_key_files",
+                     *(f"{name}={base64.b64encode(text.encode()).decode()}" for name, text in new.items()))
+        files.update(new)
+        say(f"{host.name}: {what}")
+
+
+# ---- the JWT secret ----
+
+def as_file(*lines: str) -> Files:
+    return {SECRET: "".join(f"{line}\n" for line in dict.fromkeys(lines))}
+
+
+def rotate_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
+    present = read_files(job, hosts, SECRET)
+    # Not the secret in jwt.hex, even if the hosts lack it: that file may be an old copy, with the secret that leaked.
+    is_continued = (keys / NEW_SECRET).exists()
+    new = (keys / NEW_SECRET).read_text(encoding="ascii").strip() if is_continued else secrets.token_hex(32)
+    for host, files in present.items():
+        if len({new, *files[SECRET].split()}) > 2:
+            raise Failure(f"{host.name} has two secrets from an earlier rotation: finish that with --revoke-old-secret")
+    write_private(keys / NEW_SECRET, f"{new}\n")
+    roll_out(job, present, "accepts the new secret", lambda _, files: as_file(*files[SECRET].split(), new))
+    roll_out(job, present, "signs with the new secret", lambda _, files: as_file(new, *files[SECRET].split()))
+    write_private(keys / "jwt.hex", present[hosts[0]][SECRET])
+    say("old and new tokens work now. Give op-batcher, an unmanaged op-node and every other caller its new token, "
+        "which this prints on any host: sudo conductorctl token batcher|node|read|operate")
+    say("then run this again with --revoke-old-secret. Until then, the old tokens stay valid")
+
+
+def revoke_old_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
+    present = read_files(job, hosts, SECRET)
+    signing = {files[SECRET].split()[0] for files in present.values() if files[SECRET].strip()}
+    if (keys / NEW_SECRET).exists():
+        signing.add((keys / NEW_SECRET).read_text(encoding="ascii").strip())
+    if len(signing) != 1:
+        raise Failure("not every host signs with the new secret yet: first run this with --rotate-secret")
+    rotating = [host for host, files in present.items() if len(files[SECRET].split()) > 1]
+    if not rotating and not (keys / NEW_SECRET).exists():
+        raise Failure("the hosts have only one secret, so nothing was revoked: first run this with --rotate-secret")
+    for host in [] if job.force else rotating:  # An unmanaged op-node with an old token could not commit.
+        if callers := re.findall(r"^caller=(.*)", call_on_host(host, job.release.reader, "find_old_tokens"), re.M):
+            raise Failure(f"{callers[0]} on {host.name} still has an old token: restart it with the new one, "
+                          "or revoke it anyway with --force")
+    kept = as_file(*signing)
+    roll_out(job, present, "rejects the old tokens", lambda *_: kept)
+    write_private(keys / "jwt.hex", kept[SECRET])
+    (keys / NEW_SECRET).unlink(missing_ok=True)
+    say(f"the old secret is revoked. Back up {keys} again")
+
+
+# ---- certificates ----
+
+def issue(job: Job, name: str, authority: pathlib.Path, folder: str = "") -> tuple[str, str]:
+    """Returns the certificate and its key. Without the CA's key, the operator's own CA must have issued them."""
+    stem = name.partition(",")[0]
+    with tempfile.TemporaryDirectory() as scratch:
+        place = authority
+        if (authority / folder / "ca.key").exists():
+            place = pathlib.Path(shutil.copytree(authority, pathlib.Path(scratch, "keys")))
+            job.release.pki("issue", name, place)
+        paths = [place / folder / f"{stem}.{kind}" for kind in ("crt", "key")]
+        if not all(path.exists() for path in paths):
+            raise Failure(f"{authority / folder} has neither ca.key, nor {stem}.crt with {stem}.key: "
+                          "point KEYS to the cluster's keys")
+        return paths[0].read_text(encoding="ascii"), paths[1].read_text(encoding="ascii")
+
+
+def read_names(certificate: str) -> list[str]:
+    """Returns the host names and addresses in the first certificate of a PEM file."""
+    der = ssl.PEM_cert_to_DER_cert(split_certificates(certificate)[0])
+    found = ALTERNATIVE_NAMES.search(der)
+    names, rest = [], der[found.end():] if found else b""
+    while rest[:1] in (DNS_NAME, IP_ADDRESS):
+        length, start = (rest[2], 3) if rest[1] == 0x81 else (rest[1], 2)
+        value = rest[start:start + length]
+        names.append(value.decode() if rest[:1] == DNS_NAME else str(ipaddress.ip_address(value)))
+        rest = rest[start + length:]
+    return names
+
+
+def split_certificates(text: str) -> list[str]:
+    return re.findall(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", text.replace("\r", ""), re.S)
+
+
+def update_copies(folder: pathlib.Path, name: str, certificate: str, key: str) -> None:
+    """A host that is set up again would otherwise get the old certificate from there."""
+    if (folder / f"{name}.crt").exists():
+        write_private(folder / f"{name}.key", key)
+        write_private(folder / f"{name}.crt", certificate)
+
+
+def renew_certificates(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
+    if (keys / NEW_CA).exists():
+        raise Failure("the rotation of the CA is not finished: run this with --rotate-ca")
+    present = read_files(job, hosts, CERT, RPC_CERT)
+    issued = {host: dict(zip((CERT, KEY), issue(job, host.name, keys))) for host in hosts}
+    for host in (host for host in hosts if RPC_CERT in present[host]):
+        own = keys / "rpc" / f"{host.name}.crt"
+        if not own.exists():
+            say(f"warning: {host.name}: its RPC certificate is not renewed, because there is no {own}")
+            continue
+        names = [name for name in read_names(own.read_text(encoding="ascii")) if name != host.name] or [host.name]
+        issued[host].update(zip((RPC_CERT, RPC_KEY), issue(job, ",".join([host.name, *names]), keys, "rpc")))
+    roll_out(job, present, "has its new certificate", lambda host, _: issued[host])
+    for host, files in issued.items():
+        update_copies(keys, host.name, files[CERT], files[KEY])
+        if RPC_CERT in files:
+            update_copies(keys / "rpc", host.name, files[RPC_CERT], files[RPC_KEY])
+
+
+def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
+    present = read_files(job, hosts, CA)
+    if not (keys / NEW_CA).exists():
+        keys.mkdir(0o700, parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=keys) as scratch:
+            job.release.pki("init", pathlib.Path(scratch, NEW_CA))
+            pathlib.Path(scratch, NEW_CA).rename(keys / NEW_CA)
+    new = (keys / NEW_CA / "ca.crt").read_text(encoding="ascii")
+    issued = {host: dict(zip((CERT, KEY), issue(job, host.name, keys / NEW_CA))) for host in hosts}
+    roll_out(job, present, "trusts the new CA",
+             lambda _, files: {CA: files[CA] if new in files[CA] else f"{files[CA].rstrip()}\n{new}"})
+    roll_out(job, present, "has a certificate from the new CA", lambda host, _: issued[host])
+    roll_out(job, present, "no longer trusts the old CA", lambda *_: {CA: new})
+    for path in keys.glob("*.crt"):  # A new host must not get a certificate of the old CA.
+        if path.name != "ca.crt":
+            path.with_suffix(".key").unlink(missing_ok=True)
+            path.unlink()
+    for name in ("ca.key", "ca.crt"):
+        write_private(keys / name, (keys / NEW_CA / name).read_text(encoding="ascii"))
+    with tempfile.TemporaryDirectory(dir=keys) as scratch:
+        (keys / NEW_CA).rename(pathlib.Path(scratch, NEW_CA))
+    say(f"the CA is replaced. Back up {keys} again")
+
+
+ACTIONS = {"rotate-secret": (rotate_secret, "add a new JWT secret; the old tokens stay valid"),
+           "revoke-old-secret": (revoke_old_secret, "finish that rotation, once every caller has its new token"),
+           "renew-certificates": (renew_certificates, "give every member new certificates from the same CA"),
+           "rotate-ca": (rotate_ca, "replace the CA of the conductors, and their certificates")}
+
+
+def rotate(job: Job, action: str, keys: pathlib.Path, is_dry_run: bool) -> None:
+    hosts = choose_hosts(job)
+    if is_dry_run:
+        say(f"--{action} would reload {', '.join(host.name for host in hosts)}, and restart nothing")
+        return
+    connected = [host for host in hosts if host.leader and host.role != "replica"]
+    try:
+        ACTIONS[action][0](job, hosts, keys)
+    except RemoteFailure as e:
+        raise Failure(f"{e}\nFix that, and run the same command again") from None
+    if lost := job.wait_for(lambda: ", ".join(host.name for host in connected if not host.leader)):
+        raise Failure(f"the keys are in place, but these hosts know no leader: {lost}. Run conductorctl doctor there")

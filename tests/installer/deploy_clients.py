@@ -1,0 +1,250 @@
+"""deploy fills in the clients' commands, and refuses mistakes before it changes a host."""
+import base64
+import json
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+from unittest import mock
+
+import pytest
+
+from deploying import chain, clients, files, peers, reports, rotation
+from deploying.hosts import Failure, Host, check_left_overs, read_env_files, read_hosts
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "packaging/archive/examples"
+SEED = bytes(32)
+ELF = b"\x7fELF" + bytes(14) + b"\x3e\x00"
+ROLLUP = {"l2_chain_id": 901, "genesis": {"l2": {"hash": "0xaa"}}}
+ADDRESSES = {"HOST_1": "10.0.0.1", "HOST_2": "two.example:50051", "HOST_3": "fd00::3", "HOST_4": "10.0.0.4"}
+
+
+@pytest.fixture
+def folder(tmp_path):
+    clients.read_source.cache_clear()
+    chain.read_local.cache_clear()
+    shutil.copytree(EXAMPLES, tmp_path / "examples")
+    for name in ("op-node", "op-reth", "op-geth"):
+        (tmp_path / name).write_bytes(ELF + name.encode())
+    (tmp_path / "op-node.env").write_text(f"OP_NODE_P2P_SEQUENCER_KEY={'5e' * 32}\n")
+    (tmp_path / "rollup.json").write_text(json.dumps(ROLLUP))
+    (tmp_path / "genesis.json").write_text(json.dumps({"config": {"chainId": 901, "optimism": {}}}))
+    return tmp_path
+
+
+def example(client="op-reth"):
+    text = (EXAMPLES / f"{client}.ini").read_text()
+    return re.sub(r"<(\w+)>", lambda found: ADDRESSES.get(found[1], "http://l1"), text)
+
+
+def fill(folder, text, seed=SEED, **facts):
+    (folder / "cluster.ini").write_text(text)
+    check_left_overs(folder / "cluster.ini")
+    hosts = read_hosts(folder / "cluster.ini")
+    for host in hosts:
+        read_env_files(host)
+        host.facts = {"machine": "x86_64", **facts}
+        clients.fill_host(host, hosts, folder, seed)
+    return hosts
+
+
+def secret(host, user, name):
+    [text] = [file.source for path, file in host.files.items() if file.user == user and path.endswith(name)]
+    return text.decode()
+
+
+@pytest.mark.smoke
+def test_the_identities_are_those_that_the_clients_compute():
+    first = "e5a71965407980c26adf19ef714be206b883b605d860da2672ed8fc5c5a75fd0"
+    second = "53c4d34ed83172e7f1b9165c1bbee486ae20044c15239e3a30aefefb9146d0af"
+    # The outputs of `op-node p2p priv2id`, for a public key of each parity, and of op-geth's admin_nodeInfo.
+    assert peers.peer_id(first) == "16Uiu2HAmHrC8UhyqrkXvLaR1xdNAdEJzqToWTYrpj6PtTfTd1yy8"
+    assert peers.peer_id(second) == "16Uiu2HAkxmFRFQTYWCY2LJUDhdXNb87tT9m4YYjf3cwaSqcg349U"
+    assert "%064x%064x" % peers.public_key(first) == (
+        "4d2924687344f95ed36d57bace6d2a532258b07d75348a546a9abee30b545697"
+        "bc917996b6eb9f9ffdeba539472649f08fc403ccbd68e88ee15c4a44d4e4d4d9")
+    # Hosts that were deployed with this seed must keep their keys in every later release.
+    assert peers.derive_secret(SEED, Host("seq-1"), "node") == first
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize("client", ["op-reth", "op-geth"])
+def test_the_examples_connect_the_hosts_as_the_manual_recommends(folder, client):
+    *sequencers, replica = hosts = fill(folder, example(client))
+    ids = {host: peers.peer_id(secret(host, "op-conductor-node", "p2p.key")) for host in hosts}
+    enodes = {host: "%064x%064x" % peers.public_key(secret(host, "op-execution", "p2p.key")) for host in hosts}
+    assert len({secret(host, "op-execution", "engine.hex") for host in hosts}) == len(set(ids.values())) == 4
+    for host in hosts:
+        texts = host.service + "".join(str(file.source) for file in host.files.values())
+        assert [other for other in hosts if ids[other] in host.node_command] == [x for x in hosts if x is not host]
+        assert [other for other in hosts if enodes[other] in texts] == [
+            other for other in sequencers if other is not host and host is not replica]
+        assert len({secret(host, user, "engine.hex") for user in
+                    ("op-conductor-node", "op-execution", "op-conductor-supervisor")}) == 1
+        assert host.setting("engine.jwt-secret") in host.files and "--rpc.addr=127.0.0.1" in host.node_command
+        assert "{" not in host.node_command + re.search("^ExecStart=.*", host.service, re.M)[0]
+    for start in ("/ip4/10.0.0.1/tcp/9222/", "/dns/two.example/tcp/9222/", "/ip6/fd00::3/tcp/9222/"):
+        assert start in replica.node_command
+    assert not replica.variables and "--sequencer" not in replica.node_command
+
+
+def test_only_what_has_changed_gets_another_path(folder):
+    before = fill(folder, example())[0]
+    (folder / "op-node").write_bytes(ELF + b"newer")
+    clients.read_source.cache_clear()
+    after = fill(folder, example(), files=" ".join(before.files))[0]
+    assert [path.rpartition("/")[2] for path in after.missing_files] == ["op-node"]
+    assert after.service == before.service and after.node_command != before.node_command
+
+
+def test_a_list_without_placeholders_stays_as_it_is(folder):
+    command, hook = "sh -c 'exec ${prog} <in >out'", 'hook.leader-change=curl -d {"a":"<b>"} {file:x}'
+    [host] = fill(folder, f"NODE_COMMAND={command}\nSET={hook}\n[a]\nADDRESS=a")
+    assert (host.node_command, host.settings, host.files, host.service) == (command, [hook], {}, "")
+
+
+def test_a_witness_gets_no_client_and_is_nobodys_peer(folder):
+    hosts = fill(folder, example().replace("[seq-3]", "[seq-3]\nROLE=witness"))
+    assert not (hosts[2].files or hosts[2].service or hosts[2].setting("engine.rpc"))
+    assert not any("fd00" in host.node_command + host.service for host in hosts)
+    said = "\n".join(reports.describe_connections(hosts, SEED))
+    assert "--rollup-rpc=http://10.0.0.1:8547,http://two.example:8547\n" in said and "50051 on seq-2:" in said
+
+
+def test_a_single_sequencer_gets_no_empty_list(folder):
+    [host] = fill(folder, example().partition("[seq-2]")[0])
+    assert "--trusted-peers" not in host.service and "--p2p.static" not in host.node_command
+
+
+@pytest.mark.parametrize("old, new, words", [
+    ("--l1=http://l1", "--l1=<L1_RPC_URL>", "placeholder <L1_RPC_URL>"),
+    ("={peers}", "=PEERS", "placeholder PEERS"),
+    ("={peers}", "={peer}", "cannot have the placeholder {peer}"),
+    ("--sequencer.enabled", "--x={data}", "cannot have the placeholder {data}"),
+    ("{file:rollup.json}", "{files:rollup.json}", "cannot have the placeholder {files:rollup.json}"),
+    ("{file:rollup.json}", "{file:gone.json}", "gone.json, which does not exist"),
+    ("{file:rollup.json}", "{file:examples}", "is not a file"),
+    ("{file:op-reth}", "{file:genesis.json}", "is not a program"),
+    ("{file:op-reth}", "op-reth", "whole path"),
+    ("--ipcdisable", "'--ipcdisable", "open quote"),
+    ("--authrpc.jwtsecret={engine-secret}", "", "no EXECUTION_COMMAND gives it"),
+    ("KEYS=keys", "EXECUTION_INIT=/bin/init", "must write to {data}"),
+    ("[seq-3]", "[seq-3]\nROLE=witness\nEXECUTION_COMMAND=/bin/x", "needs no execution client"),
+    ("[seq-3]", "[seq-3]\nROLE=replica\nNODE_COMMAND=", "does not get the sequencers' EXECUTION_COMMAND")])
+def test_mistakes_in_the_list(folder, old, new, words):
+    with pytest.raises(Failure, match=re.escape(words)):
+        fill(folder, example().replace(old, new))
+
+
+def test_programs_for_other_systems(folder):
+    with pytest.raises(Failure, match="op-node is a program for x86_64, but seq-1 is aarch64"):
+        fill(folder, example(), machine="aarch64")
+    (folder / "op-reth").write_bytes(b"\xcf\xfa\xed\xfe" + bytes(16))
+    with pytest.raises(Failure, match="another operating system"):
+        fill(folder, example())
+
+
+def test_words_survive_the_quoting_for_systemd():
+    words = ["/bin/x", "a b", 'q"uote', "back\\slash", "50%", "$HOME", "", ";", "it's"]
+    assert shlex.split(clients.quote_for_systemd(words)) == [w.replace("%", "%%").replace("$", "$$") for w in words]
+
+
+def run_here(_host, script, data, **_):
+    return subprocess.run(["sh", "-c", script], input=data, capture_output=True, timeout=60).stdout.decode()
+
+
+def test_files_of_another_chain(folder):
+    def check(text, **running):
+        chain.read_local.cache_clear()
+        status = {"chain": {"l2_id": 901, "genesis": "0xAA", **running}}
+        hosts = fill(folder, text, status=json.dumps(status))
+        with mock.patch.object(chain, "remote", run_here):
+            chain.check_chain(hosts)
+
+    on_host = f"NODE_COMMAND=/bin/sh --rollup.config={folder}/rollup.json\n[a]\nADDRESS=a"
+    with mock.patch.object(chain, "check_processor"):
+        for text in (example(), on_host):
+            check(text)
+            for running in ({"l2_id": 902}, {"genesis": "0xbb"}):
+                with pytest.raises(Failure, match="another chain"):
+                    check(text, **running)
+        for old, new in (("/bin/sh", "no-such-program"), ("rollup.json", "gone.json")):
+            with pytest.raises(Failure, match=f"a has no .*{new}"):
+                check(on_host.replace(old, new))
+    (folder / "genesis.json").write_text(json.dumps({"config": {"chainId": 10, "optimism": {}}}))
+    with pytest.raises(Failure, match="genesis.json has chain 10"):
+        check(example())
+    (folder / "genesis.json").write_text('{"config": ')
+    with pytest.raises(Failure, match="genesis.json is not valid JSON"):
+        check(example())
+
+
+def test_another_seed_and_an_earlier_execution_client_are_noticed(folder):
+    first = fill(folder, example())[0]
+    facts = {"name": "seq-1", "storage": "yes", "files": " ".join(first.files)}
+    assert not clients.has_other_secrets(fill(folder, example(), **facts)[0])
+    assert clients.has_other_secrets(fill(folder, example(), b"other", **facts)[0])
+    own = first.execution_program
+    for started, expected in (("", False), ("x", False), (f"{own} x", True), (f"{own} x {own}", False)):
+        assert clients.is_downgrade(fill(folder, example(), programs=started)[0]) == expected
+
+
+def test_keys_that_differ_from_the_hosts(folder):
+    for name in ("ca.crt", "jwt.hex", "seq-2.crt"):
+        (folder / name).write_text(name)
+    own = {name: files.digest_of(folder / name) for name in ("ca.crt", "jwt.hex")}
+
+    def look(**differing):
+        hosts = fill(folder, example(), **{"name": "x", "storage": "yes", **own, **differing})
+        files.check_keys_fit(folder, hosts)
+        return " ".join(files.describe_differing_keys(folder, hosts))
+
+    assert look() == ""
+    for fact, flag in (("jwt.hex", "--rotate-secret"), ("ca.crt", "--rotate-ca"), ("own.crt", "--renew-certificates")):
+        assert re.findall(r"--\S+", look(**{fact: "other"})) == [flag]
+    with pytest.raises(Failure, match="another chain"):
+        look(**dict.fromkeys(own, "other"))
+
+
+class Interrupted(Exception):
+    pass
+
+
+@pytest.mark.parametrize("first", range(10))
+@pytest.mark.parametrize("second", range(0, 5, 2))
+def test_every_host_accepts_every_other_hosts_tokens_throughout_an_interrupted_rotation(folder, first, second):
+    hosts = fill(folder, example())
+    held, budget = {host: ["old"] for host in hosts}, [0]
+
+    def call(host, _reader, function, *words):
+        if function == "print_key_files":
+            return "RPC_JWT_SECRET=" + base64.b64encode("\n".join(held[host]).encode()).decode()
+        if function == "put_key_files":
+            budget[0] -= 1
+            if budget[0] < 0:
+                raise Interrupted
+            held[host] = base64.b64decode(words[0].partition("=")[2]).decode().split()
+            assert all(a[0] in b and len(b) <= 2 for a in held.values() for b in held.values()), held
+        return ""
+
+    def run(action, steps):
+        budget[0] = steps
+        try:
+            with mock.patch.object(rotation, "call_on_host", call):
+                action(mock.Mock(force=False), hosts, folder / "keys")
+        except Interrupted:
+            pass
+
+    run(rotation.rotate_secret, first)
+    if first < 2 * len(hosts):
+        with pytest.raises(Failure, match="first run this with --rotate-secret"):
+            run(rotation.revoke_old_secret, 99)
+    run(rotation.rotate_secret, 99)
+    new = held[hosts[0]][0]
+    assert new != "old" and all(secrets == [new, "old"] for secrets in held.values())
+    run(rotation.revoke_old_secret, second)
+    if second < len(hosts):
+        run(rotation.revoke_old_secret, 99)
+    assert all(secrets == [new] for secrets in held.values())
+    assert [(path.name, path.read_text()) for path in (folder / "keys").iterdir()] == [("jwt.hex", f"{new}\n")]
