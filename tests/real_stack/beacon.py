@@ -39,14 +39,20 @@ class Beacon:
         self.twins = {}  # height -> other blocks on the same parent
         self.gates = {}  # node -> "open", "closed", "hangs", or a delay in seconds
         self.lock = threading.Lock()
+        self.is_stopped = False
         self.settled = threading.Event()  # nobody may see half a reorg
         self.settled.set()
         gates = [(port("l1_gate", n), Gate, n) for n in (*SEQUENCERS, SOURCE, REPLICA, *more_nodes)]
+        self.servers = []
         for number, handler, n in [(port("beacon"), Api, None), *gates]:
-            server = Server(("127.0.0.1", number), handler)
-            server.beacon, server.node = self, n
-            in_background(server.serve_forever, 60)
+            self.serve(("127.0.0.1", number), handler, n)
         in_background(self.keep_building)
+
+    def serve(self, address, handler, n=None):
+        server = Server(address, handler)
+        server.beacon, server.node = self, n
+        self.servers.append(server)
+        in_background(server.serve_forever)
 
     def engine(self, method, *params):
         text = encode(b'{"alg":"HS256","typ":"JWT"}') + b"." + encode(b'{"iat":%d}' % time.time())
@@ -77,11 +83,20 @@ class Beacon:
         self.append(self.build(stamp, wait_s))
 
     def keep_building(self):
-        while True:
+        while not self.is_stopped:
             early_s = self.chain[-1][1] + self.period_s - time.time()
             time.sleep(max(0, early_s))
             with self.lock:
-                self.extend(0.2 if early_s > 0 else 0)
+                if not self.is_stopped:
+                    self.extend(0.2 if early_s > 0 else 0)
+
+    def stop(self):
+        """Frees the ports, for another stack in this process."""
+        with self.lock:
+            self.is_stopped = True
+        for server in self.servers:
+            server.shutdown()
+            server.server_close()
 
     def is_at_present(self):
         return self.chain[-1][1] > time.time() - 2 * self.period_s

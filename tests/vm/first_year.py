@@ -1,0 +1,218 @@
+"""An example of the archive with real clients, from empty machines through the tasks of a chain's first year."""
+import contextlib
+import json
+import re
+import shutil
+import time
+
+import outside_world as world
+from deployed import ETC, Operator
+from machine import cl
+from pages import Reader, blocks
+from procedures import http_status, token_of
+from steps import say
+
+LOOK = (f"cat {ETC}/op-conductor.env /etc/systemd/system/op-execution.service; find /opt/op-conductor -type f | sort; "
+        "systemctl show -p MainPID op-conductor op-execution")
+
+
+class Year:
+    """The first two hosts are listed by name, and the others by address."""
+
+    def __init__(self, client, c, archive, programs, stack):
+        self.client, self.c, self.stack = client, c, stack
+        self.operator = Operator(c, archive)
+        self.reader = Reader(self.operator)
+        *c.vms, self.replica, self.spare = c.vms
+        self.home = self.operator.home = c.scratch / "workstation"
+        self.home.mkdir()
+        for source, name in ((archive, archive.name), (programs / "op-node", "op-node"), (programs / client, client),
+                             (stack.dir / "l2-genesis.json", "genesis.json"), (stack.dir / "rollup.json",) * 2,
+                             (stack.dir / "l1-genesis.json", "l1.json")):
+            shutil.copy(source, self.home / name if isinstance(name, str) else self.home)
+        self.watch = world.Watch([*self.hosts, self.spare])
+
+    @property
+    def hosts(self):
+        return [*self.c.vms, self.replica]
+
+    def deploy(self, *flags, code=0):
+        return self.reader.run(["./deploy", "cluster.ini", *flags], codes=(code,))
+
+    def looks(self, vms=None):
+        return [vm.shell(LOOK) for vm in vms or self.hosts]
+
+    def wait_well(self):
+        self.c.wait_ready(*self.c.vms, timeout=120)
+        target = max(map(world.height, self.c.vms)) + 2
+        cl.wait_for(lambda: all(world.height(vm) >= target for vm in self.hosts), 90, f"block {target} on every host")
+
+    @contextlib.contextmanager
+    def step(self, what, limit_s=2 * world.BLOCK_S):
+        """By default, no slot may pass without a block."""
+        start = time.monotonic()
+        yield
+        self.wait_well()
+        gap_s = self.watch.longest_gap_s(start)
+        say(f"{what}: {time.monotonic() - start:.0f} s, longest gap {gap_s:.1f} s at {world.BLOCK_S} s blocks")
+        assert gap_s < limit_s and not self.watch.replaced, f"{what} has cost a block"
+
+    @contextlib.contextmanager
+    def edited(self, name, change):
+        file = self.home / name
+        before = file.read_bytes()
+        file.write_bytes(change(before))
+        yield
+        file.write_bytes(before)
+
+    def make_newer(self, name):
+        """Trailing bytes make another file of a program, which still runs."""
+        with open(self.home / name, "ab") as file:
+            file.write(b"newer")
+
+    def see_transaction(self):
+        """A follower gets it, so it also shows that the execution clients share their pools."""
+        leader = self.c.leader()
+        sent = world.send_transaction(next(vm for vm in self.c.vms if vm is not leader))
+        cl.wait_for(lambda: world.ask(self.replica, "eth_getTransactionReceipt", sent), 60, "the replica's receipt")
+
+    def connect_batcher(self, said):
+        token = self.c.vms[0].shell("conductorctl token batcher").strip()
+        flags = re.findall(r"--(?:rollup|l2-eth)-rpc=\S+", said.replace("TOKEN@", f"{token}@"))
+        world.start_batcher(self.stack, [re.sub(r"@vm(\d)", r"@10.55.0.\1", flag) for flag in flags])
+
+    def wait_safe(self):
+        target = world.height(self.replica)
+        cl.wait_for(lambda: world.height(self.replica, "safe") >= target, 120, "the safe head to advance")
+
+
+def deploy_first(y):
+    set_up, start = blocks("install.md#deploy-all-hosts-over-ssh")
+    values = {"<L1_RPC_URL>": world.L1_RPC, "<HOST_1>": "vm1\\nSSH=10.55.0.1", "<HOST_2>": "vm2\\nSSH=10.55.0.2",
+              "<HOST_3>": "10.55.0.3", "<HOST_4>": "10.55.0.4",
+              "<L1_BEACON_URL>": f"{world.L1_BEACON} --rollup.l1-chain-config={{file:l1.json}}"}
+    script = ";".join(f"s|{name}|{value}|" for name, value in values.items())
+    y.reader.add_tool("editor", f"sed -i '{script}' $1; echo OP_NODE_P2P_SEQUENCER_KEY={world.SEQUENCER_KEY} > $2")
+    began = time.monotonic()
+    said = y.reader.at_workstation([line.replace("op-reth", y.client) for line in set_up], y.home)
+    say(f"four empty machines in {time.monotonic() - began:.0f} s")
+    assert "warning" not in said and "sudo conductorctl unpause" in said.splitlines()[-1], said
+    y.reader.on(y.c.vms[0], start)
+    y.wait_well()
+    y.connect_batcher(said)
+    y.see_transaction()
+    y.wait_safe()
+    for vm in y.hosts:
+        open_ports = set(re.findall(r" (?:\*|0\.0\.0\.0|\[::\]|10\.55[.\d]+):(\d+) ", vm.shell("ss -Hltn")))
+        assert open_ports == {"22", "7300", "8545", "8547", "9222", "30303", "50050"}, open_ports
+        assert world.ask(vm, "admin_nodeInfo") is None and world.ask(vm, "miner_setMaxDASize", "0x0", "0x0") is None
+        assert not vm.shell("find /opt/op-conductor -type f ! -perm 400 ! \\( -perm 755 -user root \\)")
+        assert re.search(r"engine\.rpc .*8551", vm.shell("conductorctl settings"))
+    assert world.SEQUENCER_KEY not in y.replica.shell(f"cat {ETC}/op-conductor.env")
+    before = y.looks()
+    assert y.deploy("--dry-run").count("would change nothing") == 4
+    y.deploy()
+    assert y.looks() == before, "a second run has changed something"
+
+
+def refuse_mistakes(y):
+    def of_other_chain(text):
+        return json.dumps(json.loads(text) | {"l2_chain_id": 902}).encode()
+
+    before = y.looks()
+    for name, change, words in (
+            ("cluster.ini", lambda text: text.replace(b"10.55.0.3", b"<HOST_3>"), "placeholder <HOST_3>"),
+            ("cluster.ini", lambda text: text.replace(b"file:rollup", b"file:gone"), "gone.json, which does not exist"),
+            ("cluster.ini", lambda text: text.replace(b"{file:rollup.json}", b"/etc/r.json"), "has no /etc/r.json"),
+            ("op-node", lambda data: data[:18] + b"\xf3" + data[19:], "is a program for another processor"),
+            ("rollup.json", of_other_chain, "another chain"),
+            ("keys/clients.hex", lambda _: b"11" * 32, "restore it from your backup")):
+        with y.edited(name, change):
+            assert words in (said := y.deploy(code=1)), said
+    assert y.looks() == before
+
+
+def fail_changes(y):
+    """Each leaves the other hosts untouched, and the first one with its old configuration."""
+    def attempt(name, change, words):
+        before, files = y.looks(), [vm.shell(f"cat {ETC}/op-conductor.env") for vm in y.hosts]
+        with y.edited(name, change):
+            said = y.deploy("--wait", "30", code=1)
+        assert words in said and sum(a != b for a, b in zip(before, y.looks())) == 1, said
+        assert files == [vm.shell(f"cat {ETC}/op-conductor.env") for vm in y.hosts]
+
+    with y.step("an op-node that exits"):
+        attempt("op-node", lambda _: b"#!/bin/sh\nexit 1\n", "went back to the earlier settings")
+    with y.step("a wrong sequencer key", limit_s=30):  # The canary's blocks reach the watched sequencers by replay.
+        attempt("op-node.env", lambda text: text.replace(b"03e9", b"03ea"), "has its old op-node, settings and files")
+    with y.step("a wrong flag of the execution client"):
+        attempt("cluster.ini", lambda text: text.replace(b"--ipcdisable", b"--no-such"), "has its old settings")
+    assert y.deploy("--dry-run").count("would change nothing") == 4
+    with y.step("an execution client that exits, and the way back"):
+        attempt(y.client, lambda _: b"#!/bin/sh\nexit 1\n", "Run deploy with --allow-downgrade")
+        assert "add --allow-downgrade" in y.deploy(code=1)
+        y.deploy("--allow-downgrade")
+
+
+def cut_power(y):
+    leader = y.c.leader()
+    with y.step("the leader loses power", limit_s=3 * world.BLOCK_S):
+        leader.cut_power()
+        y.c.vms.remove(leader)
+        y.wait_well()
+        y.c.vms.append(leader)
+        leader.start()
+
+
+def upgrade(y):
+    [commands] = blocks("upgrading.md#upgrade-the-clients")
+    running = "for user in op-conductor-node op-execution; do tail -c 5 /proc/$(pgrep -ou $user)/exe; done"
+    for name in ("op-node", y.client):
+        y.make_newer(name)
+    with y.step("both clients are upgraded"):
+        said = y.reader.at_workstation(commands)
+    assert said.count("would restart: op-conductor, op-node, the execution client") == 4 and "has passed" in said, said
+    for vm in y.hosts:
+        assert vm.shell(running) == "newer" * 2
+        assert len(vm.shell("find /opt/op-conductor -type f -perm 755").split()) == 4, "not two versions of each"
+
+
+def add_host(y):
+    with open(y.home / "cluster.ini", "a") as file:
+        file.write(f"\n[seq-4]\nADDRESS={y.spare.address}\n")
+    with y.step("a host is added"):
+        said = y.deploy("--wait", "180")
+        y.c.vms.append(y.spare)
+    y.spare.shell("conductorctl transfer seq-4 && conductorctl wait-ready --publishing")
+    y.see_transaction()
+    return said
+
+
+def rotate(y, said):
+    old = token_of(y.replica)
+    with y.step("the secret and the CA are rotated"):
+        y.deploy("--rotate-secret")
+        y.connect_batcher(said)
+        y.deploy("--revoke-old-secret")
+        y.deploy("--rotate-ca")
+    assert all(http_status(vm, old) == 401 for vm in y.hosts)
+
+
+def play(client, c, archive, programs):
+    with world.start_l1(c.scratch / "l1", programs) as stack:
+        y = Year(client, c, archive, programs, stack)
+        try:
+            deploy_first(y)
+            refuse_mistakes(y)
+            cut_power(y)
+            upgrade(y)
+            fail_changes(y)
+            rotate(y, add_host(y))
+            for vm in y.hosts:
+                with y.step(f"{vm.name}{', the leader,' * (vm is c.leader())} reboots"):
+                    vm.reboot()
+            y.see_transaction()
+            y.wait_safe()
+            say(f"none of {y.watch.check_history(y.replica)} blocks was replaced")
+        finally:
+            y.watch.is_over = True
