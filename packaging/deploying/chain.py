@@ -13,7 +13,7 @@ from deploying import rules
 from deploying.clients import HEADER_BYTES, check_processor
 from deploying.hosts import Host
 from deploying.ssh import remote
-from deploying.syntax import Failure
+from deploying.syntax import MANUAL, Failure
 
 MAX_JSON_BYTES = 256 << 20  # A larger genesis would take gigabytes of memory to read.
 FILE_FLAG = re.compile(r"(?<!\S)--?(rollup\.config|rollup\.l1-chain-config|l2\.jwt-secret|interop\.dependency-set)"
@@ -106,4 +106,4 @@ def check_chain(hosts: list[Host]) -> None:
     for index, chain in enumerate(chains):
         if other := next((other for other in chains[:index] if other.contradicts(chain)), None):
             raise Failure(f"{chain}, but {other}. {OTHER_CHAIN}. "
-                          "After a new genesis, see 'Reuse hosts from an old cluster' in reference/deployment.md")
+                          f"After a new genesis, see {MANUAL}/reference/deployment.md#reuse-hosts-from-an-old-cluster")

@@ -15,7 +15,7 @@ import shlex
 
 from deploying import peers
 from deploying.hosts import PLACEHOLDER, File, Host
-from deploying.syntax import Failure
+from deploying.syntax import MANUAL, Failure
 
 STORE = "/opt/op-conductor"
 NODE_USER, EXECUTION_USER, SUPERVISOR_USER = "op-conductor-node", "op-execution", "op-conductor-supervisor"
@@ -122,7 +122,7 @@ class Filler:
     def find_text(self, placeholder: str, where: str) -> str:
         if placeholder not in self.texts:
             raise Failure(f"{where} cannot have the placeholder {placeholder} "
-                          "(see 'Clients and their files' in reference/deployment.md)")
+                          f"(see {MANUAL}/reference/deployment.md#clients-and-their-files)")
         return self.texts[placeholder]
 
     def fill_command(self, setting: str) -> str:

@@ -20,7 +20,7 @@ from deploying.files import NEW_CA, NEW_SECRET, write_private
 from deploying.hosts import Host
 from deploying.ssh import RemoteFailure, call_on_host
 from deploying.steps import Job, say
-from deploying.syntax import Failure
+from deploying.syntax import MANUAL, Failure
 
 SECRET, CA, CERT, KEY = "RPC_JWT_SECRET", "CONSENSUS_TLS_CA", "CONSENSUS_TLS_CERT", "CONSENSUS_TLS_KEY"
 RPC_CERT, RPC_KEY = "RPC_TLS_CERT", "RPC_TLS_KEY"
@@ -56,7 +56,7 @@ def read_files(job: Job, hosts: list[Host], needed: str, *more: str) -> dict[Hos
                          for name, text in re.findall(r"^([A-Z_]+)=(\S*)$", said, re.M)}
         if needed not in present[host]:
             raise Failure(f"{host.name} has no {'JWT secret' if needed == SECRET else 'certificate'}: "
-                          "access.md in the manual explains how to enable it")
+                          f"{MANUAL}/access.md explains how to enable it")
     return present
 
 

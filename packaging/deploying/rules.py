@@ -9,6 +9,7 @@ import dataclasses
 import re
 
 from deploying.hosts import Host, parse_members
+from deploying.syntax import MANUAL
 
 VOTER = 0
 CONTACT_MS = 2000  # Defines "reachable" for releases whose status lacks that field.
@@ -228,7 +229,7 @@ def find_successors(host: Host, hosts: list[Host]) -> list[str]:
 def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
     members = find_members(hosts)
     if host.is_shadowing and host.sequences:
-        return "the Go op-conductor sequences there. Transfer its leadership (docs/migrate.md)"
+        return f"the Go op-conductor sequences there. Transfer its leadership ({MANUAL}/migrate.md)"
     if not members:  # If there has been no leader all along, the new settings may be the cure.
         return "there is no leader" if had_leader else ""
     if host.name not in members or not (host.leader or members[host.name].is_alive):

@@ -7,7 +7,7 @@ import subprocess
 from typing import IO
 
 from deploying.hosts import Host
-from deploying.syntax import Failure
+from deploying.syntax import MANUAL, Failure
 
 CALL_TIMEOUT_S = 60
 SSH_FAILED = 255
@@ -145,4 +145,4 @@ def check_host(host: Host, hosts: list[Host]) -> None:
         if need not in host.facts:
             raise Failure(f"{host.name} has no {need}")
     if "first_release" in host.facts:
-        raise Failure(f"{host.name} runs 0.1.0-alpha, which needs other steps: see docs/reference/releases.md")
+        raise Failure(f"{host.name} runs 0.1.0-alpha, which needs other steps: see {MANUAL}/reference/releases.md")

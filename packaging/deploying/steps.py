@@ -15,7 +15,7 @@ from deploying.hosts import Host
 from deploying.installer_input import gather_files, pack, stand_in_for_files, write_answers
 from deploying.ssh import (CALL_TIMEOUT_S, SSH_FAILED, RemoteFailure, call_on_host, check_host, remote, ssh_command,
                            survey, upload)
-from deploying.syntax import Failure
+from deploying.syntax import MANUAL, Failure
 
 INSTALL_TIMEOUT_S = 1800  # and the waits
 SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
@@ -107,7 +107,7 @@ class Job:
                           "The hosts keep the variables that they have")
         said = self.install(host, "--dry-run")
         if "/ca.key\n" in said:
-            raise Failure(f"{host.name} would make a CA of its own: to turn on TLS, follow docs/access.md")
+            raise Failure(f"{host.name} would make a CA of its own: to turn on TLS, follow {MANUAL}/access.md")
         host.changes = set(re.findall(r"^would set: (\w+)", said, re.M))
         host.needs_restart = bool(re.search(r"would (write|install)", said) or host.changes - reloadable_variables(host)
                                   or host.changes_service or self.release.has_old_installer(host))
@@ -212,7 +212,7 @@ def change_membership(hosts: list[Host]) -> str:
     if not any(host.has_cluster for host in hosts):
         return f"the hosts have not formed a cluster. {rules.obstacle_to_finish(hosts, False)}"
     if observer is None:
-        return "there is no leader. If a quorum is lost for good, follow docs/emergencies.md#permanent-quorum-loss"
+        return f"there is no leader. If a quorum is lost for good, follow {MANUAL}/emergencies.md#permanent-quorum-loss"
     joiners = rules.find_joiners(hosts)
     return admit(joiners[0], observer, hosts) if joiners else ""
 
@@ -504,14 +504,14 @@ def carry_out(job: Job) -> None:
     of_replicas = update_replicas(job)
     describe_replicas(job)
     skipped = [f"{host.name} is unreachable and was skipped. Run this again when it is back, or replace it "
-               "(docs/everyday.md#replace-a-node)" for host in job.hosts if host.ssh_error]
+               f"({MANUAL}/everyday.md#replace-a-node)" for host in job.hosts if host.ssh_error]
     if problem or of_replicas or skipped:
         raise Failure(".\n".join(filter(None, [problem, of_replicas, *skipped])))
 
 
 def describe_address(host: Host, member: rules.Member) -> None:
     if member.address != host.address:
-        say(f"{host.name}: keeps its address in the cluster, {member.address} (to change it: docs/migrate.md)")
+        say(f"{host.name}: keeps its address in the cluster, {member.address} (to change it: {MANUAL}/migrate.md)")
 
 
 def describe_unlisted(members: dict[str, rules.Member], hosts: list[Host]) -> None:
@@ -537,7 +537,7 @@ def explain_halt_or_pause(hosts: list[Host]) -> None:
     if any(host.status.get("halt") for host in hosts):
         say("the chain is halted: sudo conductorctl status says why")
     elif any(host.is_shadowing for host in hosts):
-        say("the Go op-conductor is in charge. For the next steps, see docs/migrate.md")
+        say(f"the Go op-conductor is in charge. For the next steps, see {MANUAL}/migrate.md")
     elif all(host.reason in ("paused", "witness") for host in hosts):
         say("the cluster is paused. To start the chain, run on one host: sudo conductorctl unpause")
         show(shlex.join([*ssh_command(hosts[0]), "sudo", "conductorctl", "unpause"]))

@@ -7,6 +7,9 @@ from __future__ import annotations
 import pathlib
 import re
 
+# Messages name the manual where the operator reads them: in the unpacked archive, or else in the checkout.
+IN_ARCHIVE = pathlib.Path(__file__).resolve().parents[1] / "files/usr/share/doc/op-conductor"
+MANUAL = IN_ARCHIVE if IN_ARCHIVE.exists() else pathlib.Path(__file__).resolve().parents[2] / "docs"
 QUOTED = r"""\\.|"(?:\\.|[^"\\])*"|'[^']*'"""
 HOOK = r"SET\s*=\s*hook\."  # A hook is a shell command.
 OWN_ENTRY = (r"(SET|ID|ADDRESS|SSH|SSH_OPTIONS|ROLE|KEYS|MEMBERS|JOIN|BOOTSTRAP|NODE_COMMAND|NODE_ENV_FILE|"

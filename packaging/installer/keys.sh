@@ -112,7 +112,7 @@ save_new_keys() {
     [ -d "$new_keys" ] || return 0
     cp -Rp "$new_keys" "$KEYS"
     chown -R "${SUDO_UID:-0}" "$KEYS"
-    say "made NEW keys in $KEYS. Each other machine needs ca.crt, jwt.hex and its own certificate (docs/install.md)"
+    say "made NEW keys in $KEYS. Each other machine needs ca.crt, jwt.hex and its own certificate (/usr/share/doc/op-conductor/install.md)"
 }
 
 # ---- who may read them ----

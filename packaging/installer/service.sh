@@ -224,7 +224,7 @@ has_come_up() {
 }
 wait_for_node() {
     if [ $is_new -eq 1 ] && [ -n "$(configured SHADOW_GO_RPC)" ]; then
-        say "$ID runs, and leaves op-node to the Go op-conductor. Continue with docs/migrate.md"
+        say "$ID runs, and leaves op-node to the Go op-conductor. Continue with /usr/share/doc/op-conductor/migrate.md"
         look
         return
     fi
