@@ -28,10 +28,10 @@ def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
 
 def describe_ports(host: Host) -> list[tuple[str, str]]:
     """Returns each port, and who must reach it."""
-    is_replica, has_clients = host.role == "replica", host.role != "witness"
+    is_replica, may_sequence = host.role == "replica", host.role in ("sequencer", "standby")
     ports = [(host.address.rpartition(":")[2], "the other hosts"),
              (host.running("rpc.port") or "8547",
-              "operators" if is_replica or not has_clients else "op-batcher, load balancers and operators")]
+              f"the other hosts{', op-batcher, load balancers' * may_sequence} and operators")]
     if is_true(host.running("metrics.enabled")):
         ports.append((host.running("metrics.port"), "Prometheus"))
     if peers.find_keyed([host], "NODE_COMMAND"):

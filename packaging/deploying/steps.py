@@ -23,6 +23,8 @@ NEEDS_RESTART = 75  # the exit code of install --no-restart
 GOSSIP_BLOCKS = 10  # Enough to replace a leader that publishes nothing, and to assess its successor.
 USAGE_ERROR = 2  # the exit code of conductorctl
 NO_SUCH_VERSION = str(2 ** 52)
+# The installer's advice to an operator who runs it by hand. deploy takes these steps itself, or names them at its end.
+NEXT_STEPS = re.compile(r"^install: (configuration: |a new cluster starts paused|\S+ runs, and waits ).*\n?", re.M)
 CONDUCTORCTL = '/usr/bin/conductorctl "$@"'
 # Many machines run no programs in /tmp. The arguments are the installer, or a function of host.sh.
 INSTALL = """
@@ -123,7 +125,7 @@ class Job:
             show(f"copying {', '.join(dict.fromkeys(path.rpartition('/')[2] for path in paths))}")
         for path in paths:
             upload(host, path)
-        show(self.install(host, reload_only=reload_only))
+        show(NEXT_STEPS.sub("", self.install(host, reload_only=reload_only)))
 
     def settle(self, host: Host) -> None:
         """Keeps the host's last change for good."""
