@@ -8,7 +8,7 @@ from scene import cl, scenario
 def drill(at, node, code=0):
     page = (cl.ROOT / "docs/monitoring.md").read_text(encoding="utf-8")
     [block] = re.findall(r"^```sh\n(.*?)^```", page, re.M | re.S)
-    transfer, wait = (shlex.split(line.replace("NAME", node.name))[1:] for line in block.splitlines())
+    transfer, wait = (shlex.split(line.replace("NAME", node.name))[2:] for line in block.splitlines())
     at.ctl(*transfer)
     return at.ctl(*wait, code=code)
 
