@@ -140,6 +140,9 @@ def check_installer(errors):
 def check_image(errors):
     """.dockerignore keeps most tests out of the image, but the op-node simulator is built there."""
     kept = re.findall(r"^!/(\S+)", (ROOT / ".dockerignore").read_text(encoding="utf-8"), re.M)
+    always_built = re.search(r"^foreach\(dir (.*)\)", (ROOT / "tests/CMakeLists.txt").read_text(encoding="utf-8"), re.M)
+    errors.extend(f".dockerignore leaves out tests/{name}, which CMake needs" for name in always_built[1].split()
+                  if f"tests/{name}" not in kept)
     for source in (f for folder in kept for f in (ROOT / folder).rglob("*.[ch]")):
         for header in re.findall(r'#include "(tests/[^"]+)"', source.read_text(encoding="utf-8")):
             if not any(header == k or header.startswith(f"{k}/") for k in kept):
