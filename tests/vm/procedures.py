@@ -203,10 +203,10 @@ def enable_https(c, reader):
 def renew_to_other_names(c, reader, invite):
     """The members change to fully qualified names. Then one gets certificates that do not fit those of the others."""
     put = [f"sudo install -m 600 -o op-conductor-supervisor NAME.crt NAME.key ca.crt {ETC}/tls"]
+    reader.at_workstation([f"bin/conductorctl pki issue {vm.name} keys" for vm in c.vms])
 
     def issue(vm, *names):
         reader.at_workstation([
-            "bin/conductorctl pki issue NAME keys",
             f"openssl req -new -key keys/NAME.key -subj /O=team -addext subjectAltName=DNS:{',DNS:'.join(names)} | "
             "openssl x509 -req -copy_extensions copy -CA keys/ca.crt -CAkey keys/ca.key -out keys/NAME.crt",
             f"scp keys/NAME.crt keys/NAME.key keys/ca.crt {vm.address}:"], NAME=vm.name)
