@@ -12,6 +12,7 @@ import os
 import pathlib
 import re
 import shlex
+import struct
 
 from deploying import peers
 from deploying.hosts import PLACEHOLDER, File, Host
@@ -25,7 +26,7 @@ ENGINE_SECRET, P2P_KEY = "generated-engine.hex", "generated-p2p.key"
 ELF_MAGIC = b"\x7fELF"
 OTHER_SYSTEMS = (b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ")  # macOS and Windows
 ELF_MACHINES = {0x3E: "x86_64", 0xB7: "aarch64"}
-HEADER_BYTES = 20
+HEADER_BYTES = 64
 CHUNK_BYTES = 1 << 20
 # The data gets its name only when it is complete, because op-geth takes a directory without a genesis for Ethereum's.
 INITIALIZE = f'[ -n "$(ls -A {DATA} 2> /dev/null)" ] || {{ rm -rf {DATA}.new; "$@"; mv -T {DATA}.new {DATA}; }}'
@@ -114,6 +115,11 @@ class Filler:
         is_program = header.startswith((ELF_MAGIC, b"#!"))
         if is_program or is_first_word:
             check_processor(self.host, str(path), header)
+        # The table of sections usually ends a program. The header has its offset, and its entries' size and number.
+        if header.startswith(ELF_MAGIC):
+            offset, entry_bytes, count = struct.unpack_from("<Q10xHH", header.ljust(HEADER_BYTES, b"\0"), 40)
+            if offset + entry_bytes * count > path.stat().st_size:
+                raise Failure(f"the program {path} is incomplete: copy it again")
         if is_first_word and not is_program:
             raise Failure(f"{path} is not a program, but the {setting} of {self.host.name} begins with it. "
                           "Is it still packed?")
@@ -217,6 +223,11 @@ def has_other_secrets(host: Host) -> bool:
 
     present, wanted = generated(host.present_files), generated(list(host.files))
     return bool(present and wanted) and not present & wanted and not host.is_new
+
+
+def would_start_stopped_service(host: Host) -> bool:
+    is_stopped = bool(host.facts.get("service")) and host.facts.get("service_state") == "inactive"
+    return is_stopped and host.changes_service and not host.is_new
 
 
 def is_downgrade(host: Host) -> bool:

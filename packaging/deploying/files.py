@@ -126,10 +126,10 @@ def check_keys_fit(keys: pathlib.Path, hosts: list[Host]) -> None:
     """One key that differs may be out of date. If none fits, the list is probably that of another cluster."""
     members = [host for host in hosts if not host.is_new and "ca.crt" in host.facts]
     is_foreign = all(find_differing(keys / name, name, members) == members for name in ("ca.crt", "jwt.hex"))
-    if members and is_foreign and not any((keys / name).exists() for name in (NEW_CA, NEW_SECRET)):
+    if members and is_foreign:
         raise Failure(f"neither {keys / 'ca.crt'} nor {keys / 'jwt.hex'} is what the members have. Is this the "
-                      "cluster.ini of another chain? If not, point KEYS to the cluster's keys. To replace them, use "
-                      "--rotate-ca and --rotate-secret")
+                      "cluster.ini of another chain? If not, point KEYS to the cluster's keys. If those are lost, run "
+                      "this with --rotate-ca --force, and then with --rotate-secret")
 
 
 def describe_differing_keys(keys: pathlib.Path, hosts: list[Host]) -> list[str]:

@@ -35,10 +35,13 @@ start_execution() { # start_execution UNIT
 }
 # show_log UNIT TITLE COUNT REGEX: prints the last such lines since the change began.
 show_log() {
-    lines=$(journalctl -q -u "$1" --since "@$began" -n 2000 -o cat | grep -aE "$4" | tail -n "$3" | cut -c -500)
+    lines=$(journalctl -q -u "$1" --since "@$began" -n 2000 -o cat | grep -aE "$4" | grep -v 'interrupt signal' | tail -n "$3" | cut -c -500)
     [ -z "$lines" ] || printf '%s (journalctl -u %s):\n%s\n' "$2" "$1" "$lines" | sed '2,$s/^/    /'
 }
-show_node_error() { show_log op-conductor "op-node's last error" 1 '^\[op-node\] .*(lvl=crit|Incorrect Usage)'; }
+show_errors() {
+    show_log op-conductor "op-node's last error" 1 '^\[op-node\] .*(lvl=crit|Incorrect Usage)'
+    show_log op-execution "the execution client's last errors" 6 '^(Fatal|[Ee]rror|ERROR|CRIT|panic|flag provided)| ERROR |process exited'
+}
 
 # ---- a change, and the way back ----
 save() {
@@ -86,12 +89,11 @@ change() {
     save || return
     # A new execution client cannot be taken back, so a host that works first proves the rest of the change.
     if [ "$was_well" = yes ] || [ ! -e service ]; then
-        run_installer "$@" || { show_node_error; rm -rf $saved; return 1; }
+        run_installer "$@" || { show_errors; rm -rf $saved; return 1; }
         [ -e service ] || return 0
     fi
     start_execution service && run_installer "$@" && return
-    show_node_error
-    show_log op-execution "the execution client's last lines" 10 .
+    show_errors
     [ "$was_well" != yes ] || undo "$1"
     rm -rf $saved
     return 1

@@ -13,6 +13,9 @@ def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
     for path in host.missing_files:
         source = host.files[path].source
         lines.append(f"would copy: {source if isinstance(source, pathlib.Path) else 'a generated file'} to {path}")
+    members = rules.find_members(hosts, replicas=host.role == "replica")
+    if rules.find_observer(hosts) and (host.is_new or host.name not in members):
+        lines.append("would add it to the cluster")
     programs = ["op-conductor"]
     if host.node_command or (host.manages_node and host.setting("node.command") is None):
         programs.append("op-node")

@@ -76,11 +76,20 @@ def as_file(*lines: str) -> Files:
     return {SECRET: "".join(f"{line}\n" for line in dict.fromkeys(lines))}
 
 
+def find_new_secret(keys: pathlib.Path, present: dict[Host, Files]) -> str:
+    """Returns the secret of an unfinished rotation, or "".
+
+    Only a host can confirm it. The keys may be a backup from an earlier rotation, whose secret has leaked since.
+    """
+    saved = (keys / NEW_SECRET).read_text(encoding="ascii").strip() if (keys / NEW_SECRET).exists() else ""
+    return saved if any(saved in files[SECRET].split() for files in present.values()) else ""
+
+
 def rotate_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
     present = read_files(job, hosts, SECRET)
-    # Not the secret in jwt.hex, even if the hosts lack it: that file may be an old copy, with the secret that leaked.
-    is_continued = (keys / NEW_SECRET).exists()
-    new = (keys / NEW_SECRET).read_text(encoding="ascii").strip() if is_continued else secrets.token_hex(32)
+    new = find_new_secret(keys, present)
+    if not new or all(files[SECRET].split() == [new] for files in present.values()):
+        new = secrets.token_hex(32)
     for host, files in present.items():
         if len({new, *files[SECRET].split()}) > 2:
             raise Failure(f"{host.name} has two secrets from an earlier rotation: finish that with --revoke-old-secret")
@@ -96,12 +105,12 @@ def rotate_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
 def revoke_old_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
     present = read_files(job, hosts, SECRET)
     signing = {files[SECRET].split()[0] for files in present.values() if files[SECRET].strip()}
-    if (keys / NEW_SECRET).exists():
-        signing.add((keys / NEW_SECRET).read_text(encoding="ascii").strip())
+    if new := find_new_secret(keys, present):
+        signing.add(new)
     if len(signing) != 1:
         raise Failure("not every host signs with the new secret yet: first run this with --rotate-secret")
     rotating = [host for host, files in present.items() if len(files[SECRET].split()) > 1]
-    if not rotating and not (keys / NEW_SECRET).exists():
+    if not rotating and not new:
         raise Failure("the hosts have only one secret, so nothing was revoked: first run this with --rotate-secret")
     for host in [] if job.force else rotating:  # An unmanaged op-node with an old token could not commit.
         if callers := re.findall(r"^caller=(.*)", call_on_host(host, job.release.reader, "find_old_tokens"), re.M):
@@ -176,12 +185,14 @@ def renew_certificates(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
 
 def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
     present = read_files(job, hosts, CA)
-    if not (keys / NEW_CA).exists():
+    saved = keys / NEW_CA / "ca.crt"
+    new = saved.read_text(encoding="ascii") if saved.exists() else ""
+    # As with the secret, only the hosts can confirm that the saved CA belongs to an unfinished rotation.
+    if not new or not any(new in files[CA] and files[CA] != new for files in present.values()):
         keys.mkdir(0o700, parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=keys) as scratch:
-            job.release.pki("init", pathlib.Path(scratch, NEW_CA))
-            pathlib.Path(scratch, NEW_CA).rename(keys / NEW_CA)
-    new = (keys / NEW_CA / "ca.crt").read_text(encoding="ascii")
+        shutil.rmtree(keys / NEW_CA, ignore_errors=True)
+        job.release.pki("init", keys / NEW_CA)
+        new = saved.read_text(encoding="ascii")
     issued = {host: dict(zip((CERT, KEY), issue(job, host.name, keys / NEW_CA))) for host in hosts}
     roll_out(job, present, "trusts the new CA",
              lambda _, files: {CA: files[CA] if new in files[CA] else f"{files[CA].rstrip()}\n{new}"})
@@ -193,8 +204,7 @@ def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
             path.unlink()
     for name in ("ca.key", "ca.crt"):
         write_private(keys / name, (keys / NEW_CA / name).read_text(encoding="ascii"))
-    with tempfile.TemporaryDirectory(dir=keys) as scratch:
-        (keys / NEW_CA).rename(pathlib.Path(scratch, NEW_CA))
+    shutil.rmtree(keys / NEW_CA)
     say(f"the CA is replaced. Back up {keys} again")
 
 
@@ -207,7 +217,8 @@ ACTIONS = {"rotate-secret": (rotate_secret, "add a new JWT secret; the old token
 def rotate(job: Job, action: str, keys: pathlib.Path, is_dry_run: bool) -> None:
     hosts = choose_hosts(job)
     if is_dry_run:
-        say(f"--{action} would reload {', '.join(host.name for host in hosts)}, and restart nothing")
+        say(f"--{action} would check the keys of {', '.join(host.name for host in hosts)}, replace them by reloads, "
+            "and restart nothing")
         return
     connected = [host for host in hosts if host.leader and host.role != "replica"]
     try:

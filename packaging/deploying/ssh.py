@@ -38,6 +38,7 @@ tell rpc.crt "$(setting RPC_TLS_CERT)"
 echo "node_user=$(setting NODE_USER)"
 echo "files=$(find /opt/op-conductor -mindepth 3 -type f 2> /dev/null | tr '\\n' ' ')"
 echo "service=$(sha256sum /etc/systemd/system/op-execution.service 2> /dev/null | cut -c -64)"
+echo "service_state=$(systemctl is-active op-execution 2> /dev/null)"
 echo "programs=$(cat /var/lib/op-conductor-deploy/programs 2> /dev/null | tr '\\n' ' ')"
 [ ! -e /run/op-conductor-deploy ] || echo unproven=yes
 echo "status=$(/usr/bin/conductorctl status --json 2> /dev/null | tr -d '\\n')"

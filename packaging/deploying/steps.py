@@ -1,12 +1,13 @@
 """Changes the hosts, one after another."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import pathlib
 import re
 import shlex
 import time
-from typing import Callable
+from typing import Callable, Iterator
 
 from deploying import canary, rules
 from deploying.clients import STORE, SUPERVISOR_USER
@@ -27,7 +28,10 @@ NO_SUCH_VERSION = str(2 ** 52)
 NEXT_STEPS = re.compile(r"^install: (configuration: |a new cluster starts paused|\S+ runs, and waits ).*\n?", re.M)
 CONDUCTORCTL = '/usr/bin/conductorctl "$@"'
 # Many machines run no programs in /tmp. The arguments are the installer, or a function of host.sh.
+# After a power cut, the directories of an earlier run remain, and they have the sequencer key.
 INSTALL = """
+find /var/lib -maxdepth 1 '(' -name 'op-conductor-deploy.*' -o -name 'op-conductor-install.*' ')' \\
+    ! -newer /run/systemd/system -exec rm -rf {} + 2> /dev/null
 place=$(mktemp -d /var/lib/op-conductor-deploy.XXXXXX) || exit
 trap 'rm -rf "$place"' EXIT
 trap '' HUP PIPE
@@ -127,10 +131,11 @@ class Job:
             upload(host, path)
         show(NEXT_STEPS.sub("", self.install(host, reload_only=reload_only)))
 
-    def settle(self, host: Host) -> None:
-        """Keeps the host's last change for good."""
-        if host.facts.pop("unproven", None):
-            call_on_host(host, self.release.reader, "settle")
+    def settle(self, *hosts: Host) -> None:
+        """Keeps their last changes for good."""
+        for host in hosts:
+            if host.facts.pop("unproven", None):
+                call_on_host(host, self.release.reader, "settle")
 
     def undo(self, host: Host) -> None:
         """Takes the host's last change back, unless that has proved itself before, or the restart is too risky."""
@@ -308,7 +313,10 @@ def test_canary(job: Job, host: Host, left: list[Host]) -> bool:
         error = move_leadership(job, fallback)
         say(f"{fallback}: did not get leadership back: {error}" if error else f"{fallback}: leads")
     if problem:
-        job.undo(host)
+        # A host that may not lead, such as a standby, can have got the change before the canary.
+        for changed in [host, *(other for other in job.reached if other is not host and "unproven" in other.facts)]:
+            with keeping_pause(job, changed):
+                job.undo(changed)
         waiting = [other.name for other in left if other.needs_restart or other.changes]
         raise Failure(f"the canary {host.name} has failed: {problem}. Check its sequencer key, its signer and its "
                       f"peers. Not changed: {', '.join(waiting) or 'no host'}. "
@@ -334,10 +342,11 @@ def hand_over(job: Job, host: Host) -> str:
     return conductorctl(host, "transfer", *target) or job.wait_for(find_obstacle)
 
 
-def restart(job: Job, host: Host) -> None:
+@contextlib.contextmanager
+def keeping_pause(job: Job, host: Host) -> Iterator[None]:
     """A restart ends a pause, but the operator who ordered it may still be working on that op-node."""
     keeps_pause = host.status.get("paused") and "OP_CONDUCTOR_PAUSED" not in host.changes
-    job.change(host, "upgrading")
+    yield
     if not keeps_pause:
         return
     job.wait_for(lambda: "" if host.leader else host.reason, is_brief=True, about=host)
@@ -383,7 +392,8 @@ def update_members(job: Job, left: list[Host]) -> str:
             return (f"a restart of {host.name} could stop the chain: {obstacle}. Not restarted yet: "
                     f"{', '.join(other.name for other in left if other.needs_restart)}. Fix that and run this again")
         if host.needs_restart and not host.ssh_error:
-            restart(job, host)
+            with keeping_pause(job, host):
+                job.change(host, "upgrading")
         elif not host.ssh_error:
             reload(job, host)
             if host.needs_restart:
@@ -391,7 +401,8 @@ def update_members(job: Job, left: list[Host]) -> str:
         left.remove(host)
         if host.needs_restart and job.needs_canary and not host.ssh_error:
             job.needs_canary = not test_canary(job, host, left)
-        job.settle(host)
+        if not job.needs_canary:
+            job.settle(*job.reached)
     return ""
 
 
@@ -418,7 +429,8 @@ def update_replica(job: Job, host: Host) -> str:
         if host.is_new:
             job.change(host, "setting up")
         elif host.needs_restart:
-            restart(job, host)
+            with keeping_pause(job, host):
+                job.change(host, "upgrading")
     except RemoteFailure as e:
         if not is_excused(host, e) or (host.status and not host.runs_as_replica):
             return str(e)
@@ -499,6 +511,7 @@ def carry_out(job: Job) -> None:
     if not problem:  # The updates may have brought back the leader, or a new host that did not start before.
         add_members(job)
         problem = update_members(job, [])
+    job.settle(*job.reached)
     if not problem:
         if obstacle := job.wait_for(lambda: rules.obstacle_to_finish(job.hosts, was_sequencing)):
             raise Failure(f"the hosts are set up, but the cluster does not work. {obstacle}")

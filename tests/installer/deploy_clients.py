@@ -140,6 +140,9 @@ def test_mistakes_in_the_list(folder, old, new, words):
 def test_programs_for_other_systems(folder):
     with pytest.raises(Failure, match="op-node is a program for x86_64, but seq-1 is aarch64"):
         fill(folder, example(), machine="aarch64")
+    (folder / "op-geth").write_bytes(ELF + bytes(20) + (1000).to_bytes(8, "little") + bytes(900))
+    with pytest.raises(Failure, match="op-geth is incomplete"):
+        fill(folder, example("op-geth"))
     (folder / "op-reth").write_bytes(b"\xcf\xfa\xed\xfe" + bytes(16))
     with pytest.raises(Failure, match="another operating system"):
         fill(folder, example())
@@ -236,13 +239,14 @@ def test_every_host_accepts_every_other_hosts_tokens_throughout_an_interrupted_r
         except Interrupted:
             pass
 
+    files.write_private(folder / "keys/jwt.new", "leaked" if second else "old")  # The keys are an earlier backup.
     run(rotation.rotate_secret, first)
     if first < 2 * len(hosts):
         with pytest.raises(Failure, match="first run this with --rotate-secret"):
             run(rotation.revoke_old_secret, 99)
     run(rotation.rotate_secret, 99)
     new = held[hosts[0]][0]
-    assert new != "old" and all(secrets == [new, "old"] for secrets in held.values())
+    assert new not in ("old", "leaked") and all(secrets == [new, "old"] for secrets in held.values())
     run(rotation.revoke_old_secret, second)
     if second < len(hosts):
         run(rotation.revoke_old_secret, 99)

@@ -134,19 +134,28 @@ def refuse_mistakes(y):
 
 def fail_changes(y):
     """Each leaves the other hosts untouched, and the first one with its old configuration."""
-    def attempt(name, change, words):
+    def attempt(name, change, words, restarted=1):
         before, files = y.looks(), [vm.shell(f"cat {ETC}/op-conductor.env") for vm in y.hosts]
         with y.edited(name, change):
             said = y.deploy("--wait", "30", code=1)
-        assert words in said and sum(a != b for a, b in zip(before, y.looks())) == 1, said
+        assert words in said and sum(a != b for a, b in zip(before, y.looks())) == restarted, said
         assert files == [vm.shell(f"cat {ETC}/op-conductor.env") for vm in y.hosts]
 
     with y.step("an op-node that exits"):
         attempt("op-node", lambda _: b"#!/bin/sh\nexit 1\n", "went back to the earlier settings")
     with y.step("a wrong sequencer key", limit_s=30):  # The canary's blocks reach the watched sequencers by replay.
         attempt("op-node.env", lambda text: text.replace(b"03e9", b"03ea"), "has its old op-node, settings and files")
+    spare = next(vm for vm in y.c.vms if vm is not y.c.leader())
+    with y.step("a wrong key that reaches a drained host first", limit_s=30):
+        spare.shell(f"conductorctl --yes drain seq-{spare.name[2:]}")
+        attempt("op-node.env", lambda text: text.replace(b"03e9", b"03ea"), "has failed", restarted=2)
+        spare.shell(f"conductorctl undrain seq-{spare.name[2:]}")
+    with y.step("a stopped execution client stays stopped"):
+        spare.shell("systemctl stop op-execution")
+        attempt("genesis.json", lambda text: text + b"\n", "an operator has stopped op-execution", restarted=0)
+        spare.shell("systemctl start op-execution")
     with y.step("a wrong flag of the execution client"):
-        attempt("cluster.ini", lambda text: text.replace(b"--ipcdisable", b"--no-such"), "has its old settings")
+        attempt("cluster.ini", lambda text: text.replace(b"--ipcdisable", b"--no-such"), "no-such")
     assert y.deploy("--dry-run").count("would change nothing") == 4
     with y.step("an execution client that exits, and the way back"):
         attempt(y.client, lambda _: b"#!/bin/sh\nexit 1\n", "Run deploy with --allow-downgrade")
