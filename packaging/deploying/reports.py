@@ -57,8 +57,8 @@ def describe_connections(hosts: list[Host], seed: bytes) -> list[str]:
         return f"{scheme}://{login}{host.network_name}:{known.running('rpc.port') or 8547}"
 
     urls = ",".join(url(host) for host in hosts if host.role in ("sequencer", "standby"))
-    lines = ["op-batcher needs these flags" + ("; for TOKEN, run: sudo conductorctl token batcher" * ("TOKEN" in urls)),
-             f"    --rollup-rpc={urls}", f"    --l2-eth-rpc={urls}"]
+    of_token = " (sudo conductorctl token batcher prints TOKEN)" if "TOKEN" in urls else ""
+    lines = [f"op-batcher needs these flags{of_token}", f"    --rollup-rpc={urls}", f"    --l2-eth-rpc={urls}"]
     if targets := [f"{host.network_name}:{known.running('metrics.port')}" for host in hosts
                    if is_true((known := like if host.ssh_error else host).running("metrics.enabled"))]:
         lines += ["Prometheus needs these targets", f"    {targets}"]

@@ -177,7 +177,12 @@ def accidents(c, operator):
     vm.shell("umount /usr/libexec")
 
     operator.node_flags = f" --conductor.rpc=http://127.0.0.1:{DEAD_PORT}"
+    files = [vm.shell(f"cat {ETC}/op-conductor.env") for vm in c.vms]
     said = operator.deploy("--wait", "15", code=1)
+    assert "is rolled back" in said and said.count(": upgrading") == 1, said
+    assert files == [vm.shell(f"cat {ETC}/op-conductor.env") for vm in c.vms]
+    c.wait_ready(*c.vms)
+    said = operator.deploy("--wait", "15", "--no-canary", code=1)
     assert "no other member has built blocks" in said and said.count(": upgrading") == 2, said
     c.wait_moving()
     say("members that are ready but cannot commit keep deploy from the last one")
@@ -216,7 +221,7 @@ def play(c, files):
     other = next(vm for vm in c.vms if vm is not lead)
     assert "is not in the list" in operator.deploy("--wait", "1", code=1, vms=[lead, other])
     said = misses_no_block(c, "deploy upgrades", operator.deploy)
-    assert said.rindex(": upgrading") == said.index(f"{lead.name}: upgrading") + len(lead.name), said
+    assert said.index(": has passed") < said.index(f"{lead.name}: upgrading"), said
     assert all("# later" in vm.shell(f"cat /{UNIT}") for vm in c.vms)
 
     print("== a rotated secret; a machine is uninstalled, removed and set up anew", flush=True)
