@@ -13,6 +13,7 @@ import secrets
 import shutil
 import ssl
 import tempfile
+import time
 from typing import Callable, Dict
 
 from deploying import rules
@@ -132,7 +133,10 @@ def issue(job: Job, name: str, authority: pathlib.Path, folder: str = "") -> tup
         place = authority
         if (authority / folder / "ca.key").exists():
             place = pathlib.Path(shutil.copytree(authority, pathlib.Path(scratch, "keys")))
-            job.release.pki("issue", name, place)
+            try:
+                job.release.pki("issue", name, place)
+            except Failure as e:
+                raise Failure(str(e).replace(str(place), str(authority))) from None
         paths = [place / folder / f"{stem}.{kind}" for kind in ("crt", "key")]
         if not all(path.exists() for path in paths):
             raise Failure(f"{authority / folder} has neither ca.key, nor {stem}.crt with {stem}.key: "
@@ -194,8 +198,14 @@ def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
         job.release.pki("init", keys / NEW_CA)
         new = saved.read_text(encoding="ascii")
     issued = {host: dict(zip((CERT, KEY), issue(job, host.name, keys / NEW_CA))) for host in hosts}
-    roll_out(job, present, "trusts the new CA",
-             lambda _, files: {CA: files[CA] if new in files[CA] else f"{files[CA].rstrip()}\n{new}"})
+
+    def trust_both(host: Host, files: Files) -> Files:
+        # New files make a host reconnect. With an expired certificate, it would stay cut off until the next step.
+        has_expired = 0 < host.status.get("certificate_expires_s", 0) <= time.time()
+        both = files[CA] if new in files[CA] else f"{files[CA].rstrip()}\n{new}"
+        return {CA: both, **(issued[host] if has_expired else {})}
+
+    roll_out(job, present, "trusts the new CA", trust_both)
     roll_out(job, present, "has a certificate from the new CA", lambda host, _: issued[host])
     roll_out(job, present, "no longer trusts the old CA", lambda *_: {CA: new})
     for path in keys.glob("*.crt"):  # A new host must not get a certificate of the old CA.

@@ -252,3 +252,24 @@ def test_every_host_accepts_every_other_hosts_tokens_throughout_an_interrupted_r
         run(rotation.revoke_old_secret, 99)
     assert all(secrets == [new] for secrets in held.values())
     assert [(path.name, path.read_text()) for path in (folder / "keys").iterdir()] == [("jwt.hex", f"{new}\n")]
+
+
+def test_an_expired_certificate_is_replaced_at_once_and_a_stale_ca_is_not_used(folder):
+    expired, valid, *_ = fill(folder, example())
+    expired.facts["status"] = json.dumps({"certificate_expires_s": 1})
+    files.write_private(folder / "keys/ca.new/ca.crt", "leaked\n")
+    steps = {expired: [], valid: []}
+
+    def pki(command, *words):
+        for name in ("ca.crt", "ca.key") if command == "init" else (f"{words[0]}.crt", f"{words[0]}.key"):
+            files.write_private(words[-1] / name, "fresh\n")
+
+    def call(host, _reader, function, *words):
+        if function == "put_key_files":
+            steps[host].append({word.split("=")[0][14:]: base64.b64decode(word.split("=", 1)[1]) for word in words})
+        return "CONSENSUS_TLS_CA=" + base64.b64encode(b"old\n").decode()
+
+    with mock.patch.object(rotation, "call_on_host", call):
+        rotation.rotate_ca(mock.Mock(**{"release.pki": pki}), list(steps), folder / "keys")
+    both, own, only_new = {"CA": b"old\nfresh\n"}, {"CERT": b"fresh\n", "KEY": b"fresh\n"}, {"CA": b"fresh\n"}
+    assert steps == {expired: [{**both, **own}, own, only_new], valid: [both, own, only_new]}
