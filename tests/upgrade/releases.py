@@ -20,6 +20,7 @@ RELEASES = [
     Release(name="0.2.0", commit="dec5e6c", level=4, shares_cluster=True),
     Release(name="0.3.0", commit="4b93008", level=5, shares_cluster=True),
     Release(name="0.4.0", commit="08ea346", level=6, shares_cluster=True),
+    Release(name="0.5.0", commit="1f442c2b", level=7, shares_cluster=True),
 ]
 
 
