@@ -10,6 +10,7 @@
 #include "consensus/core/core.h"
 #include "consensus/export/export_payloads.h"
 #include "consensus/formation/formation.h"
+#include "consensus/halt/halt_superseded.h"
 #include "consensus/halt/propose_orders.h"
 #include "consensus/membership/member_changes.h"
 #include "consensus/publish_status.h"
@@ -37,6 +38,7 @@ struct node {
     struct transfer transfer;
     struct last_blocks last_blocks;
     struct halt_state halts;
+    struct superseded_state superseded;
     struct shadow shadow;
     struct backfill backfill;
     struct exports exports;
@@ -73,6 +75,7 @@ struct node {
 
     /* Written by node_schedule.c. */
     enum other_cluster other_cluster; /* Whether this node's peers belonged to another cluster at the last check. */
+    bool is_contested;                /* The condition of VETO_OTHER_CLUSTER held at that check. */
 
     /* Written by publish_status.c. */
     struct publisher publisher;

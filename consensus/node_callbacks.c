@@ -132,6 +132,8 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
         if (is_rewind)
             report_move_rewind(&n->core, &n->rewind, &rewind);
     }
+    if (!is_rewind && state_head_payload(n->core.state) == NULL && is_live_entry(n, index))
+        report_move_advance(&n->core);
     return result;
 }
 
@@ -300,6 +302,12 @@ static int on_peer_block_received(void *ctx, uint64_t from_id, uint64_t number, 
     return rc;
 }
 
+static void on_peer_in_other_cluster(void *ctx, const struct frame_hello *hello)
+{
+    struct node *n = ctx;
+    halt_superseded_on_hello(&n->core, &n->superseded, hello);
+}
+
 struct peers_events node_peers_events(struct node *n)
 {
     return (struct peers_events){
@@ -311,5 +319,6 @@ struct peers_events node_peers_events(struct node *n)
         .progress = on_peer_progress,
         .block_requested = on_peer_block_requested,
         .block_received = on_peer_block_received,
+        .other_cluster = on_peer_in_other_cluster,
     };
 }

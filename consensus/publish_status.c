@@ -137,6 +137,7 @@ void publish_page(struct node *n)
     page.level = core_level(&n->core);
     page.highest_level = LEVEL_HIGHEST;
     page.halt = orders_find_published_halt(&n->core);
+    page.other_cluster = halt_superseded_find_published(&n->core, &n->superseded);
     page.are_all_paused = n->halts.pauses.are_all_paused;
     const struct order_command *last = &state_orders(n->core.state)->last;
     if (last->verb == ORDER_VERB_IN_CHARGE || last->verb == ORDER_VERB_GO_IN_CHARGE)
@@ -167,8 +168,8 @@ void publish_leadership(struct node *n)
     struct driver_view view = core_view(&n->core);
     const struct storage_identity *identity = storage_identity(n->core.storage);
     const struct block_id *head = state_head(n->core.state);
-    /* After force-new-cluster, this node is the only member and dials no peers, so it cannot tell in time whether the
-     * former members have come back and run their old cluster. Until a member is added, the supervisor is therefore
+    /* After force-new-cluster, the former members may run their old cluster where this node does
+     * not reach them. Until a member is added, the supervisor is therefore
      * told that the old cluster may still exist. */
     bool is_forced_and_alone = identity->is_forced && view.membership->count == 1;
     struct msg_leadership now = {
@@ -180,6 +181,7 @@ void publish_leadership(struct node *n)
         .fresh_bootstrap = identity->fresh_bootstrap,
         .other_cluster = n->other_cluster == OTHER_CLUSTER_NONE && is_forced_and_alone ? OTHER_CLUSTER_UNREACHABLE
                                                                                        : n->other_cluster,
+        .is_contested = n->is_contested,
         .is_unstarted = n->core.config.listed.count > 0 && !core_has_blocks(&n->core),
         .has_blocks = core_has_blocks(&n->core),
         .halt_drain = orders_for_member(state_orders(n->core.state), n->core.raft_id, n->core.config.common.server_id),

@@ -44,6 +44,7 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
     completed.applied_index = core_view(&n->core).applied_index;
     completed.shadow = n->shadow.report;
+    halt_superseded_on_status_report(&n->core, &n->superseded, &completed);
     peers_set_status_report(n->core.peers, &completed);
     note_peer_disks(n, clock_mono_ms());
     commit_on_status_report(&n->commits, report);

@@ -48,11 +48,13 @@ static int read_file(const char *path, unsigned char *image)
     return rc;
 }
 
+#define UNCLEAN_TEXT "the previous run did not shut down cleanly"
+
 static const char *describe_previous_run(const struct event_ring *ring)
 {
     struct event_reader *reader = event_reader_open(event_ring_fd(ring));
     struct event_record r;
-    const char *text = "the previous run did not shut down cleanly";
+    const char *text = UNCLEAN_TEXT;
     if (reader == NULL)
         return text;
     uint64_t newest = event_reader_newest(reader);
@@ -104,6 +106,11 @@ void recorder_free(struct recorder *rec)
 int recorder_fd(const struct recorder *rec)
 {
     return event_ring_fd(rec->ring);
+}
+
+bool recorder_follows_unclean_end(const struct recorder *rec)
+{
+    return rec == NULL || strcmp(rec->previous_run, UNCLEAN_TEXT) == 0;
 }
 
 const char *recorder_describe_previous_run(const struct recorder *rec)

@@ -6,6 +6,7 @@
 
 #include "shared/events/event_record.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* If an event repeats, its first RECORDER_REPEATS_MAX occurrences are stored, and then only the 16th, 32nd, 64th and so
@@ -23,6 +24,8 @@ void recorder_free(struct recorder *rec);    /* Accepts NULL. */
 int recorder_fd(const struct recorder *rec); /* Returns the event ring's fd, which the recorder still owns. */
 /* Returns "first start", "the previous run shut down cleanly" or "the previous run did not shut down cleanly". */
 const char *recorder_describe_previous_run(const struct recorder *rec);
+/* Returns whether the previous run did not shut down cleanly. If `rec` is NULL, that is assumed. */
+bool recorder_follows_unclean_end(const struct recorder *rec);
 
 /* Timestamps the event and stores it, unless the event repeats too often. Does nothing if `rec` is NULL. */
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r);

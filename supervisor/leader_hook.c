@@ -38,6 +38,12 @@ int leader_hook_init(struct leader_hook *h, const struct options *opts, char *co
     return opts->leader_hook[0] != '\0' ? role_users_find_hook(&h->user, error, error_size) : 0;
 }
 
+void leader_hook_note_unclean_end(struct leader_hook *h, uint64_t now_ns)
+{
+    h->is_owed = true;
+    h->leader_seen_ns = now_ns;
+}
+
 static bool is_self(const struct leader_hook *h, const char *id)
 {
     return strcmp(id, h->opts->server_id) == 0;
@@ -108,6 +114,7 @@ static void start(struct leader_hook *h, uint64_t now_ns)
         close_log(h);
     }
     h->notified = h->newest;
+    h->is_owed = false;
     h->started_ns = now_ns;
 }
 
@@ -176,7 +183,8 @@ void leader_hook_tick(struct leader_hook *h, const struct msg_leadership *m, boo
         reap_or_kill(h, now_ns >= h->started_ns + (is_stopping ? HOOK_STOP_LIMIT_NS : HOOK_LIMIT_NS));
     /* The hook also runs for the same leader in a new term, because another node may have led, and run its own hook, in
      * between. */
-    if (h->process.pid == 0 &&
-        (h->newest.term != h->notified.term || strcmp(h->newest.leader, h->notified.leader) != 0))
+    const bool has_changed = h->newest.term != h->notified.term || strcmp(h->newest.leader, h->notified.leader) != 0;
+    const bool is_overdue = h->is_owed && (is_stopping || now_ns >= h->leader_seen_ns + HOOK_NO_LEADER_NS);
+    if (h->process.pid == 0 && (has_changed || is_overdue))
         start(h, now_ns);
 }

@@ -36,6 +36,7 @@ struct leader_hook {
     struct hook_leadership newest;   /* The current leader and term. */
     struct hook_leadership notified; /* The leader and term that the last run of the hook received. */
     uint64_t leader_seen_ns;
+    bool is_owed; /* The hook must run even if no leader becomes known (leader_hook_note_unclean_end). */
 
     struct spawned process; /* The running command. Its pid is 0 if none runs. */
     uint64_t started_ns;
@@ -47,6 +48,10 @@ struct leader_hook {
  * negative code with a message in `error`. */
 int leader_hook_init(struct leader_hook *h, const struct options *opts, char *const envp[], struct loop *loop,
                      struct output *out, char *error, size_t error_size);
+
+/* Notes that the previous conductor did not shut down cleanly, so the hook may last have been told that this node
+ * leads. It may hold a floating address, for example. It then also runs if no leader becomes known. */
+void leader_hook_note_unclean_end(struct leader_hook *h, uint64_t now_ns);
 
 /* Starts, kills and reaps the hook command. Call this in every turn of the event loop. No timer is needed, because the
  * loop wakes on SIGCHLD and several times a second. `is_stopping` means that the shutdown has reached its last stage,

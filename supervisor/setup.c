@@ -159,6 +159,8 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
     if (rc < 0)
         return rc;
     open_recorder(rt, clock_mono_ns());
+    if (recorder_follows_unclean_end(rt->recorder))
+        leader_hook_note_unclean_end(&rt->leader_hook, clock_mono_ns());
     children_init(rt);
     fill_broker(rt);
     conductor_io_fill(rt, &io);

@@ -12,6 +12,7 @@ static void copy_report(struct member_report *member, const struct msg_status_re
     member->has_client_fault =
         report->reason == READY_EL_SYNCING ||
         (report->rank_inputs.failing & (HEALTH_BIT(HEALTH_EL_GONE) | HEALTH_BIT(HEALTH_EL_LOST))) != 0;
+    member->may_sequence_alone = report->split_brain.veto == VETO_SINGLE_SEQUENCER;
     member->is_witness = report->reason == READY_WITNESS;
     member->rejects_next_block = report->reason == READY_REJECTS_BLOCK;
     member->head = report->unsafe_head;

@@ -88,13 +88,30 @@ int storage_form_cluster(struct storage *s, const struct membership *m)
     return write_first_entry(s, m, false);
 }
 
-int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *self_address, uint64_t last_index)
+const struct former_members *storage_former_members(const struct storage *s)
+{
+    return s->former.forced_index != 0 ? &s->former : NULL;
+}
+
+/* The removal need not be durable. If the file reappears, the block that led to this call is applied again. */
+void storage_forget_former_members(struct storage *s)
+{
+    s->former = (struct former_members){0};
+    (void)unlinkat(s->dir_fd, FORMER_MEMBERS_FILE, 0);
+}
+
+int storage_force_new_cluster(struct storage *s, const struct membership *old, uint64_t self_id,
+                              const char *self_address, uint64_t last_index)
 {
     struct membership m;
     s->identity.id.is_forced = true;
+    s->former.forced_index = last_index + 1;
+    former_members_add(&s->former, old, s->identity.id.name);
     int rc = make_sole_voter(self_id, self_address, &m);
     if (rc == 0)
         rc = begin_new_cluster(s, true);
+    if (rc == 0)
+        rc = former_members_write(&s->former, s->dir_fd, s->identity.id.cluster_id);
     if (rc == 0)
         rc = storage_save_term_vote(s, s->meta.term + 1, self_id);
     return rc != 0 ? rc : append_configuration(s, last_index + 1, &m);

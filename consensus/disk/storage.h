@@ -10,6 +10,7 @@
 #ifndef OC_CONSENSUS_DISK_STORAGE_H
 #define OC_CONSENSUS_DISK_STORAGE_H
 
+#include "consensus/disk/former_members_file.h"
 #include "consensus/entries/identity.h"
 #include "consensus/raft/driver.h"
 
@@ -91,8 +92,12 @@ int storage_bootstrap(struct storage *s, uint64_t self_id, const char *self_addr
 int storage_form_cluster(struct storage *s, const struct membership *m);
 /* Makes this server the only voter of a new cluster that continues the existing log. The new cluster ID is written
  * first. If the call is interrupted after that, the old members already reject this server, and the call can be
- * repeated. Call this between storage_recover and storage_start. */
-int storage_force_new_cluster(struct storage *s, uint64_t self_id, const char *self_address, uint64_t last_index);
+ * repeated. `old` is the newest configuration. Call this between storage_recover and storage_start. */
+int storage_force_new_cluster(struct storage *s, const struct membership *old, uint64_t self_id,
+                              const char *self_address, uint64_t last_index);
+/* Returns the members that force-new-cluster has dropped, or NULL if it has not run or they were forgotten since. */
+const struct former_members *storage_former_members(const struct storage *s);
+void storage_forget_former_members(struct storage *s);
 /* Durably marks this server's log, snapshots and cluster membership as discarded. The next storage_open removes them,
  * which leaves a pristine directory (storage_is_pristine) with the same storage ID. */
 int storage_discard_cluster(struct storage *s);

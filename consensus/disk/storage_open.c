@@ -4,6 +4,7 @@
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/log.h"
 #include "shared/base/manual.h"
 #include "shared/config/worker_config.h"
 
@@ -235,6 +236,12 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
         storage_close(s);
         return rc;
     }
+    /* Raft does not need this file, so damage to it must not keep the only survivor from starting. */
+    rc = former_members_read(s->dir_fd, s->identity.id.cluster_id, &s->former);
+    if (rc != 0)
+        LOG_WARN("Cannot read the list of former members, so this cluster does not look for them. Make sure that they "
+                 "are stopped",
+                 LOG_S("dir", s->dir), LOG_S("file", FORMER_MEMBERS_FILE), LOG_E(rc));
     uint64_t bytes = options->segment_bytes > 0 ? options->segment_bytes : SEGMENT_DEFAULT_BYTES;
     segments_init(&s->segments, s->dir_fd, s->identity.salt, bytes < SEGMENT_MIN_BYTES ? SEGMENT_MIN_BYTES : bytes);
     s->is_pristine = s->meta.term == 0 && !s->identity.has_log;

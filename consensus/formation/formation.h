@@ -4,6 +4,7 @@
  *   --raft.initial-members and --raft.optional-members. If a majority of the initial members has empty storage and no
  *   probe finds a cluster, one of them forms it. A server does not support that if it was once in a cluster with blocks
  *   (was_member_file.h), if an existing cluster is trying to reach it, or if it is not listed with its own address.
+ *   A cluster that force-new-cluster has made keeps trying to reach its former members until it has committed a block.
  * - Repair (repair.h). The leader adds the listed servers, readmits members that have lost their storage, finishes
  *   interrupted promotions, and removes optional members that are gone.
  * - Replacement (replacement.h). With --raft.replace-voter-after, the leader promotes a non-voter in place of a voter

@@ -70,9 +70,12 @@ const struct probe_result *prober_poll(struct prober *s, struct peers *p, const 
     slot->used_ms = now_ms;
     if (now_ms > slot->answered_ms + RESULT_MAX_AGE_MS)
         slot->result.kind = PROBED_UNKNOWN;
-    const uint64_t pause_ms = slot->result.kind == PROBED_EMPTY ? PROBE_EMPTY_PERIOD_MS : PROBE_PERIOD_MS;
-    if (slot->probe == NULL && now_ms >= slot->answered_ms + pause_ms)
+    /* A probe retries a closed port for longer than the period, so a server that starts is found without a pause. */
+    const uint64_t period_ms = slot->result.kind == PROBED_EMPTY ? PROBE_EMPTY_PERIOD_MS : PROBE_PERIOD_MS;
+    if (slot->probe == NULL && now_ms >= slot->begun_ms + period_ms) {
+        slot->begun_ms = now_ms;
         slot->probe = peer_probe_start(p, server->address, PROBE_TIMEOUT_MS, on_probe, slot);
+    }
     return &slot->result;
 }
 

@@ -11,12 +11,13 @@ struct prober_slot {
     struct listed_member server;
     struct probe_result result;
     struct peer_probe *probe;
-    uint64_t used_ms, answered_ms;
+    uint64_t used_ms, begun_ms, answered_ms;
 };
 
-/* A prober starts as all zeros. It has enough slots for all servers in the settings and in the configuration. */
+/* A prober starts as all zeros. It has enough slots for all servers in the settings and in the configuration, and
+ * for the former members. */
 struct prober {
-    struct prober_slot slots[2 * CLUSTER_SERVERS_MAX];
+    struct prober_slot slots[3 * CLUSTER_SERVERS_MAX];
 };
 
 /* Returns the result of the latest probe of `server`, and starts another probe if one is due. The result points into

@@ -125,7 +125,7 @@ static int run(struct force *f, enum offline_mode mode)
     (void)fflush(stdout);
     if (mode == OFFLINE_ASK && !ask_confirmation(f))
         return EXIT_USAGE;
-    int rc = storage_force_new_cluster(f->log.storage, f->raft_id, f->self->address, f->log.last_index);
+    int rc = storage_force_new_cluster(f->log.storage, &f->members, f->raft_id, f->self->address, f->log.last_index);
     if (rc != 0)
         return offline_fail(f->dir, "cannot write the new configuration", rc);
     record_event(f);

@@ -189,6 +189,14 @@ void peers_set_formation(struct peers *p, const struct frame_formation *formatio
     p->self.formation = *formation;
 }
 
+void peers_set_chain(struct peers *p, const struct chain_id *chain, bool is_forced)
+{
+    p->self.chain = *chain;
+    p->self.features &= ~(uint32_t)FEATURE_FORCED;
+    if (is_forced)
+        p->self.features |= FEATURE_FORCED;
+}
+
 void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_BYTES], bool is_announced)
 {
     memcpy(p->cluster_id, cluster_id, CLUSTER_ID_BYTES);
@@ -285,6 +293,7 @@ void peers_set_status_report(struct peers *p, const struct msg_status_report *re
                      p->report.report.failover.gossip != report->failover.gossip ||
                      p->report.report.failover.deadline.timeouts != report->failover.deadline.timeouts ||
                      memcmp(&p->report.report.attempt, &report->attempt, sizeof report->attempt) != 0 ||
+                     memcmp(&p->report.report.split_brain, &report->split_brain, sizeof report->split_brain) != 0 ||
                      p->report.report.incident.transfer.reason != report->incident.transfer.reason ||
                      memcmp(&p->report.report, report, offsetof(struct msg_status_report, wall_ms)) != 0;
     p->report.report.wall_ms = report->wall_ms;
@@ -401,16 +410,4 @@ const char *peers_exclusion_reason(const struct peers *p)
         }
     }
     return 2 * refusing >= members ? reason : NULL;
-}
-
-bool peers_is_dialed_by_other_cluster(const struct peers *p, uint64_t now_ms)
-{
-    return p->dialed_by_other_cluster_ms != 0 && now_ms < p->dialed_by_other_cluster_ms + LIMIT_EVIDENCE_MS;
-}
-
-enum other_cluster peers_other_cluster(const struct peers *p, uint64_t now_ms)
-{
-    if (p->other_cluster_ms == 0 || now_ms - p->other_cluster_ms > LIMIT_EVIDENCE_MS)
-        return OTHER_CLUSTER_NONE;
-    return p->is_other_cluster_newer ? OTHER_CLUSTER_NEWER : OTHER_CLUSTER_OLDER;
 }

@@ -139,6 +139,7 @@ struct peers {
     bool is_other_cluster_newer;
     /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */
     uint64_t dialed_by_other_cluster_ms;
+    uint64_t sought_ms; /* When another, forced cluster with blocks last probed this server, or 0 if none has. */
     /* While the callback events.receive runs, the connection on which its message arrived. Otherwise NULL. */
     const struct conn *sender;
     struct address_hint hints[2 * CLUSTER_SERVERS_MAX];
@@ -164,6 +165,12 @@ bool conn_check_hello(const struct peers *p, const struct frame_hello *h, char *
 /* Returns whether a refusal may be logged now. The messages are rate-limited, because a refused conductor keeps
  * retrying. */
 bool conn_may_log_refusal(const struct conn *c);
+
+/* ---- other_clusters.c ---- */
+/* Returns whether the sender of the hello and this server both announce a cluster, but not the same. */
+bool peers_is_other_cluster(const struct peers *p, const struct frame_hello *h);
+/* Notes what the hello that has just arrived on `c` shows about another cluster. */
+void conn_note_cluster(const struct conn *c);
 
 /* ---- address_challenge.c ---- */
 /* Generates the address challenge for a member. Returns false if no random numbers are available. */

@@ -113,3 +113,11 @@ void report_move_adoption(struct core *core, const struct block_id *before, cons
              LOG_S("witnesses", event.attesting_voters));
     core_send_supervisor(core, MSG_HEAD_EVENT, 0, &event, -1);
 }
+
+void report_move_advance(struct core *core)
+{
+    const struct msg_head_event event = {
+        .kind = HEAD_ADVANCED, .term = core_view(core).term, .block = *state_head(core->state)};
+    core_publish_page(core); /* The supervisor reads the shared page on MSG_HEAD_EVENT, so update it first. */
+    core_send_supervisor(core, MSG_HEAD_EVENT, 0, &event, -1);
+}

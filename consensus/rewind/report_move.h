@@ -16,5 +16,7 @@ bool report_move_prepare(const struct core *core, struct entry *e, struct msg_he
 void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event);
 /* Logs that this leader has proposed to adopt a higher head, and tells the supervisor. */
 void report_move_adoption(struct core *core, const struct block_id *before, const struct head_verdict *verdict);
+/* Tells the supervisor that the entry just applied has adopted a head without discarding a block. */
+void report_move_advance(struct core *core);
 
 #endif

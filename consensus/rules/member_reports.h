@@ -20,6 +20,7 @@ struct member_report {
     bool is_head_known;      /* The last report, however old, has an unsafe head or comes from a witness. */
     bool is_node_up;         /* The member's op-node answers health checks. */
     bool has_client_fault;   /* Its execution client is down or syncing, or has lost blocks, so it may lack `head`. */
+    bool may_sequence_alone; /* The last report, however old, has VETO_SINGLE_SEQUENCER. */
     bool is_witness;         /* The member is a witness, which has no op-node. */
     bool rejects_next_block; /* The member's op-node rejects the next committed block. */
     struct block_id head, safe_head;

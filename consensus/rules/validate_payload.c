@@ -148,6 +148,13 @@ static void validate_first_block(const struct payload_input *in, struct payload_
                    "conductorctl adopt-head");
             return;
         }
+        /* The leader's sequencer may have been started before this member's op-node came up and began to sequence. */
+        if (m->may_sequence_alone && !m->is_self) {
+            reject(v, PAYLOAD_RETRY, OC_ENOTYET,
+                   "there is no unsafe head yet, and a member's op-node may be sequencing without a conductor: see "
+                   "conductorctl doctor");
+            return;
+        }
         const bool has_same_head = is_own_head(in) && block_id_equal(&m->head, &in->block);
         if (m->head.number > 0 && in->block.number <= m->head.number && !has_same_head) {
             reject(v, PAYLOAD_REJECT, OC_ECONFLICT,

@@ -79,6 +79,23 @@ const struct block_id *state_head(const struct state_machine *sm)
     return sm->window.count > 0 ? &window_at(&sm->window, sm->window.count - 1)->block : NULL;
 }
 
+const struct window_item *state_head_payload(const struct state_machine *sm)
+{
+    const unsigned count = window_count(&sm->window);
+    const struct window_item *newest = count > 0 ? window_at(&sm->window, count - 1) : NULL;
+    return newest != NULL && newest->record != NULL ? newest : NULL;
+}
+
+uint64_t state_head_timestamp(const struct state_machine *sm)
+{
+    const struct window_item *head = state_head_payload(sm);
+    struct payload_record_header h;
+    if (head == NULL)
+        return 0;
+    memcpy(&h, head->record, sizeof h);
+    return le64toh(h.timestamp);
+}
+
 bool state_is_consistent(const struct state_machine *sm)
 {
     const struct block_id *newest = state_head(sm), *indexed = block_index_head(sm->block_index);

@@ -63,8 +63,17 @@ groups:
           runbook: docs/runbooks.md#opconductorclusterdown
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorclusterdown
 
+      - alert: OpConductorSuperseded
+        expr: max by (job) (op_conductor_superseded) == 1 or max by (job) (op_conductor_other_cluster) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Another cluster has continued the chain of {{ $labels.job }}"
+          description: "Another cluster of this chain answers at a member's address. If this cluster was not producing blocks, it has halted, and a resume would fork the chain. Run `conductorctl doctor`."
+          runbook: docs/runbooks.md#opconductorsuperseded
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsuperseded
+
       - alert: OpConductorHalted
-        expr: job:op_conductor_halted
+        expr: job:op_conductor_halted unless on (job) op_conductor_superseded == 1
         for: 15s
         labels: {severity: critical}
         annotations:

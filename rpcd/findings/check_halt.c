@@ -63,9 +63,9 @@ static void check_pauses(struct doctor_report *r, const struct conductor_status 
 
 void doctor_check_halt(struct doctor_report *r, const struct conductor_status *s)
 {
-    if (s->halt.kind != HALT_NONE)
+    if (s->halt.kind != HALT_NONE && !s->halt.is_superseded)
         report_halt(r, s);
-    else if (s->shadow.mode == SHADOW_OFF)
+    else if (s->halt.kind == HALT_NONE && s->shadow.mode == SHADOW_OFF)
         check_pauses(r, s);
     FOR_EACH_MEMBER (m, s)
         if (m->is_drained)

@@ -131,6 +131,7 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
         return NULL;
     r->count = 0;
     doctor_check_shadow(r, s);
+    doctor_check_other_cluster(r, s);
     doctor_check_halt(r, s);
     doctor_check_node(r, s);
     doctor_check_client(r, s);

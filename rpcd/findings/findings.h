@@ -64,6 +64,7 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s);
 
 /* Checks for halts, drains, and pauses that stall the chain. */
 void doctor_check_halt(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_other_cluster(struct doctor_report *r, const struct conductor_status *s);
 /* Checks shadow mode, or the Go conductors that remain after a takeover. */
 void doctor_check_shadow(struct doctor_report *r, const struct conductor_status *s);
 /* Writes three sentences: that Go is in charge, how many commits were read, and whether a takeover would work. */

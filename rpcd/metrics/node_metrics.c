@@ -357,8 +357,13 @@ static void put_role(struct text *out, const struct page_consensus *p, const str
 
 static void put_orders(struct text *out, const struct page_consensus *p, const char *own_id)
 {
-    metrics_put_gauge(out, "op_conductor_halted", "1 while operators have halted the chain.",
-                      p->halt.kind != HALT_NONE);
+    metrics_put_gauge(out, "op_conductor_halted", "1 while the chain is halted.", p->halt.kind != HALT_NONE);
+    metrics_put_gauge(out, "op_conductor_superseded",
+                      "1 while the chain is halted because another cluster has superseded this one.",
+                      halt_is_of_superseded_cluster(&p->halt));
+    metrics_put_gauge(out, "op_conductor_other_cluster",
+                      "1 while another cluster of this chain answers at a member's address.",
+                      p->other_cluster.height != 0);
     metrics_put_gauge(out, "op_conductor_drained", "1 while this node is drained.",
                       find_member(p, own_id)->is_drained != 0);
     metrics_put_head(out, "op_conductor_peer_drained", "gauge", "1 while a member is drained.");

@@ -51,6 +51,7 @@ struct member_status {
     bool is_sequencing, is_behind, is_suspected, has_published_nothing, has_no_peers, lacks_quorum;
     enum attempt_result attempt; /* ATTEMPT_RESULT_COUNT if the member runs a release without rounds of failover. */
     enum gossip_state gossip;
+    enum start_veto veto;
     enum ready_reason readiness;
     enum eligibility eligibility;
     uint32_t failing; /* The HEALTH_BIT of each failing health check. */
@@ -75,6 +76,7 @@ struct member_status {
 
 struct status_halt {
     enum halt_kind kind; /* HALT_NONE, HALT_ORDERED or HALT_PAUSED. */
+    bool is_superseded;  /* No operator has ordered it: another cluster has superseded this one. */
     uint64_t wall_ms;
     const char *reason, *by;
 };
@@ -161,6 +163,10 @@ struct conductor_status {
 
     /* The replicated state, and the statistics of commits and retained payloads. */
     struct status_halt halt;
+    struct {
+        const char *id; /* The server that has answered for it, or "" if no other cluster is known. */
+        uint64_t head_number;
+    } other_cluster;
     struct status_chain chain;
     struct status_block consensus_head, refused_block, majority_head, unproven, last_good;
     uint64_t head_unchanged_ms, safe_mark, finalized_mark, state_mismatches, commits, commits_failed, last_commit_us;

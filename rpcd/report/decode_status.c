@@ -133,6 +133,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->readiness_name = readiness_name(s, json);
     m->readiness = status_value_of(NAMES_OF_READINESS, m->readiness_name, READY_UNKNOWN);
     m->is_sequencing = flag(s, json, "sequencing");
+    m->veto = status_value_of(NAMES_OF_VETO, text(s, json, "veto"), VETO_NONE);
     m->op_node_id = text(s, json, "node_id");
     m->priority = number(s, json, "priority");
     m->disk_ms = number(s, json, "disk_ms");
@@ -332,6 +333,12 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->halt.wall_ms = number(s, halt, "wall_ms");
     s->halt.reason = text(s, halt, "reason");
     s->halt.by = text(s, halt, "by");
+    /* A member with a release before 0.6.0 shows such a halt without its cause. */
+    s->halt.is_superseded =
+        strcmp(text(s, halt, "cause"), "superseded") == 0 || strcmp(s->halt.by, HALT_BY_SUPERSEDED) == 0;
+    const cJSON *other_cluster = object(s, json, "other_cluster");
+    s->other_cluster.id = member_name(s, other_cluster, "id");
+    s->other_cluster.head_number = number(s, other_cluster, "head_number");
     s->chain = chain(s, json);
     s->consensus_head = block(s, json, "unsafe_head");
     s->stall_ms = number(s, json, "stall_ms");

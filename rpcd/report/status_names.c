@@ -39,6 +39,11 @@ static const char *const eligibilities[] = {
     [ELIGIBILITY_MAYBE] = "maybe",    [ELIGIBILITY_RECENTLY_FAILED] = "doubted",
     [ELIGIBILITY_DEGRADED] = "shaky", [ELIGIBILITY_FULL] = "full",
 };
+static const char *const vetoes[] = {
+    [VETO_NONE] = "",
+    [VETO_SINGLE_SEQUENCER] = "single_sequencer",
+    [VETO_OTHER_CLUSTER] = "other_cluster",
+};
 static const char *const client_faults[] = {
     [CLIENT_FAULT_NONE] = "",
     [CLIENT_FAULT_WEDGED] = "wedged",
@@ -104,6 +109,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(txpool_states, value);
     case NAMES_OF_RECOVERY:
         return PICK(recovery_states, value);
+    case NAMES_OF_VETO:
+        return PICK(vetoes, value);
     case NAMES_OF_GOSSIP:
         return PICK(gossip_states, value);
     case NAMES_OF_ATTEMPT:

@@ -20,6 +20,7 @@ enum status_enum {
     NAMES_OF_ATTEMPT,      /* The names of enum attempt_result. */
     NAMES_OF_SHADOW_MODE,  /* The names of enum shadow_mode. */
     NAMES_OF_GO_STATE,     /* The names of enum go_state. */
+    NAMES_OF_VETO,         /* The names of enum start_veto. */
     NAMES_OF_LIFECYCLE,    /* The names of enum lifecycle_state. */
 };
 

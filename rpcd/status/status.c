@@ -90,6 +90,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     END(ret->non_member_text);
     END(ret->halt.by);
     END(ret->halt.reason);
+    END(ret->other_cluster.name);
     END(ret->cancelled_switch);
     ret->leader_ready = leader_answer_has_lease(ret, clock_mono_ms());
     if (ret->server_count > CLUSTER_SERVERS_MAX)

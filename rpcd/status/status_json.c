@@ -131,6 +131,7 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
     put_facts(o, p, s);
     put_rank_inputs(o, &s->report);
     put_failover(o, p, s);
+    text_put(o, ",\"veto\":\"%s\"", status_name_of(NAMES_OF_VETO, s->report.split_brain.veto));
     text_put(o, ",\"applied_index\":%" PRIu64, s->report.applied_index);
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->report.wall_ms, s->report.priority);
 }
@@ -342,7 +343,18 @@ static void put_orders(struct text *o, const struct page_consensus *p, const str
     text_add_json(o, h->reason);
     text_put(o, ",\"by\":");
     text_add_json(o, h->by);
-    text_put(o, "}");
+    text_put(o, ",\"cause\":\"%s\"}", halt_is_of_superseded_cluster(h) ? "superseded" : "operator");
+}
+
+static void put_other_cluster(struct text *o, const struct other_cluster_report *other)
+{
+    if (other->height == 0) {
+        text_put(o, ",\"other_cluster\":null");
+        return;
+    }
+    text_put(o, ",\"other_cluster\":{\"id\":");
+    text_add_json(o, other->name);
+    text_put(o, ",\"head_number\":%" PRIu64 "}", other->height - 1);
 }
 
 static void put_block_age(struct text *o, const struct page_consensus *p, const struct page_health *h)
@@ -380,6 +392,7 @@ void status_put_json(const struct status *s, struct text *out)
     text_put(out, ",\"rpc_certificate_renewal_s\":%" PRIu64, s->rpc_certificate_renewal_s);
     failed_commits_put_json(&s->failed_commits, clock_mono_ms(), out);
     put_orders(out, &consensus, halt);
+    put_other_cluster(out, &consensus.other_cluster);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"stall_ms\":%" PRId64, status_stall_ms(&supervisor));
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,

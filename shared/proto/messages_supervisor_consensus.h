@@ -29,6 +29,7 @@ struct msg_leadership {
     uint32_t other_cluster;      /* Whether this node's peers belong to another cluster (enum other_cluster). */
     uint32_t is_unstarted;       /* This node has --raft.initial-members, and no block in its log. */
     uint32_t has_blocks;         /* This node's log has a block, even if it has applied none since it started. */
+    uint64_t is_contested;       /* The condition of VETO_OTHER_CLUSTER holds on this node. */
     uint64_t election_cause;     /* Why this node knows no leader, or why it was elected (enum election_cause). */
     struct halt_drain_state halt_drain;
     struct block_id head;
@@ -102,6 +103,7 @@ enum head_event {
     HEAD_AHEAD,    /* A payload was rejected, because op-node is ahead of the consensus head. */
     HEAD_ADOPTED,  /* The leader adopted a head that a quorum reports. */
     HEAD_REWOUND,  /* Committed blocks were discarded. Every member reports this event. */
+    HEAD_ADVANCED, /* An adoption, by a quorum or by an operator, has taken effect without discarding a block. */
 };
 
 /* Reports that a payload was rejected because it does not fit the committed chain, or that the consensus head was moved

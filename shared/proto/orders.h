@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #define WHO_SIZE 128 /* The size of a readable description of who made a request. */
 #define HALT_REASON_SIZE 256
@@ -16,7 +17,7 @@ enum halt_kind {
      * (consensus/rules/halt_by_pausing.h). */
     HALT_PREPARED, /* All members are paused, but the chain still runs, so the status shows no halt. */
     HALT_PAUSED,   /* All members were paused, and the sequencer has stopped. */
-    HALT_ORDERED,  /* An operator ran `halt`, so every commit is rejected. */
+    HALT_ORDERED,  /* Every commit is rejected, because an operator ran `halt` or the cluster is superseded. */
     HALT_KIND_COUNT
 };
 
@@ -27,6 +28,10 @@ struct halt {
     char by[WHO_SIZE];
     char reason[HALT_REASON_SIZE];
 };
+
+/* The author of the halt of a superseded cluster, which no caller's description can equal. That halt has no kind of its
+ * own, because releases before 0.6.0 must be able to read and obey it. */
+#define HALT_BY_SUPERSEDED "split-brain protection"
 
 enum order_verb {
     ORDER_VERB_NOOP,
@@ -77,6 +82,11 @@ struct halt_drain_state {
 static inline bool pause_state_is_unpaused(enum pause_state state)
 {
     return state == PAUSE_STATE_INITIAL || state == PAUSE_STATE_RESUMED;
+}
+
+static inline bool halt_is_of_superseded_cluster(const struct halt *halt)
+{
+    return halt->kind == HALT_ORDERED && strcmp(halt->by, HALT_BY_SUPERSEDED) == 0;
 }
 
 static inline bool halt_is_by_pausing(uint64_t kind)

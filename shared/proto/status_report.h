@@ -13,6 +13,7 @@
 #include "shared/proto/orders.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/shadow.h"
+#include "shared/proto/split_brain_report.h"
 
 #include <stdint.h>
 
@@ -81,6 +82,7 @@ struct msg_status_report {
      * is only shown to operators, and no decision depends on it. */
     uint64_t has_published_nothing;
     struct hole_report holes;
+    struct split_brain_report split_brain;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
@@ -93,6 +95,8 @@ struct msg_status_report {
     uint64_t is_rewind_repeated;
     uint64_t status_ns;     /* When healthd requested the sync status that `unsafe_head` comes from. */
     uint64_t commits_first; /* op-node is known to gossip no block whose commit has failed (QUIRK_COMMITS_FIRST). */
+    uint64_t block_ms;      /* The chain's block time. */
+    int64_t clock_error_ms; /* How far this machine's clock is ahead of the members' clocks, if it is wrong. */
 };
 
 /* Returns the pause state of the report's sender. Earlier releases send none, so it is inferred from the other fields.

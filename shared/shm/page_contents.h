@@ -128,6 +128,7 @@ struct page_consensus {
     uint64_t tls_refused_total;     /* The connections of other conductors that were refused for a TLS reason. */
     uint64_t level, highest_level;  /* The cluster's feature level, and the highest one that this release supports. */
     struct halt halt;
+    struct other_cluster_report other_cluster;
     /* A quorum is paused and no reachable voter can start a sequencer, as in a halt by pausing. Only a leader sets
      * this. */
     uint64_t are_all_paused;

@@ -72,6 +72,10 @@ static int pause_conductor(struct conductor *c)
      * pause withdraws the resume. */
     f->controls.resumed_halt_serial = 0;
     sequencer_on_event(&c->sequencer, EVENT_FORBIDDEN);
+    /* conductorctl migrate pauses this node once it has stopped the single sequencer. The leader waits for the report
+     * that this has happened, which would otherwise take up to a second. */
+    if (facts_has_found_sequencer(f))
+        sequencer_request_check(&c->sequencer);
     return 0;
 }
 

@@ -6,6 +6,18 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* No simulated operator runs force-new-cluster. tests/scenarios/procedures has that. */
+const struct former_members *storage_former_members(const struct storage *s)
+{
+    (void)s;
+    return NULL;
+}
+
+void storage_forget_former_members(struct storage *s)
+{
+    (void)s;
+}
+
 const struct storage_identity *storage_identity(const struct storage *s)
 {
     return &s->identity;

@@ -145,6 +145,7 @@ struct peers {
     uint64_t coming_ms;                   /* of the next one of these */
     struct peer_probe *probes;
     struct frame_formation formation;
+    struct chain_id chain;
     bool is_dialed_by[HOSTS_MAX];
     uint64_t dial_ms, wanted_ms, other_cluster_ms;
     bool is_other_cluster_newer;

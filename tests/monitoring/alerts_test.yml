@@ -846,3 +846,34 @@ tests:
               description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
               runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
+
+  - name: a superseded cluster has halted, and a working one only hears another
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_halted{job="conductors",instance="a"}', values: '1x120'}
+      - {series: 'op_conductor_superseded{job="conductors",instance="a"}', values: '1x120'}
+      - {series: 'op_conductor_other_cluster{job="conductors",instance="a"}', values: '0x120'}
+      - {series: 'op_conductor_superseded{job="working",instance="a"}', values: '0x120'}
+      - {series: 'op_conductor_other_cluster{job="working",instance="a"}', values: '0x24 1x96'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: OpConductorHalted}
+      - eval_time: 1m
+        alertname: OpConductorSuperseded
+        exp_alerts:
+          - &superseded
+            exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "Another cluster has continued the chain of conductors"
+              description: &other_cluster "Another cluster of this chain answers at a member's address. If this cluster was not producing blocks, it has halted, and a resume would fork the chain. Run `conductorctl doctor`."
+              runbook: docs/runbooks.md#opconductorsuperseded
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsuperseded
+      - eval_time: 5m
+        alertname: OpConductorSuperseded
+        exp_alerts:
+          - *superseded
+          - exp_labels: {severity: critical, job: working}
+            exp_annotations:
+              summary: "Another cluster has continued the chain of working"
+              description: *other_cluster
+              runbook: docs/runbooks.md#opconductorsuperseded
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsuperseded

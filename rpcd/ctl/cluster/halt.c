@@ -187,7 +187,8 @@ static void print_outcome(const struct ctl_request *req, const struct conductor_
         printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (status->consensus_head.is_known)
         printf("the last block is %" PRIu64 " %s\n", status->consensus_head.number, status->consensus_head.hash);
-    printf("to end the halt: conductorctl resume\n");
+    printf("%s\n", status->halt.is_superseded ? "this cluster is superseded: see conductorctl doctor"
+                                              : "to end the halt: conductorctl resume");
 }
 
 int ctl_halt(const struct ctl_request *req)

@@ -82,6 +82,12 @@ static bool has_no_halt(const struct conductor_status *status, const char *unuse
     return status->has_answered && status->halt.kind == HALT_NONE;
 }
 
+static bool is_superseded(const struct conductor_status *status, const char *unused)
+{
+    (void)unused;
+    return status->halt.is_superseded;
+}
+
 /* Polls all members until none reports a halt, for at most CLUSTER_SETTLE_MS. The caller needs this because a member
  * that has not yet learned of the halt's end may still report itself as paused. */
 static void poll_until_halt_cleared(struct survey *s)
@@ -168,6 +174,21 @@ static void warn_of_hole(const struct conductor_status *before)
             before->last_block_age_ms / 1000, LIMIT_GOSSIP_AGE_MS / 1000, before->consensus_head.number);
 }
 
+/* A cluster that was superseded during an operator's halt records its own halt as soon as that one has ended. */
+static bool has_halted_again(const struct ctl_request *req, const struct conductor_status *before)
+{
+    if (before->halt.is_superseded || before->other_cluster.head_number <= before->consensus_head.number)
+        return false;
+    struct conductor_status *after = cluster_wait(req, is_superseded, NULL, CLUSTER_SETTLE_MS);
+    const bool has_halted = after->halt.is_superseded;
+    (void)fflush(stdout);
+    if (has_halted)
+        fprintf(stderr, "conductorctl: THIS CLUSTER IS SUPERSEDED, AND HAS HALTED AGAIN: %s. See conductorctl doctor\n",
+                after->halt.reason);
+    ctl_status_free(after);
+    return has_halted;
+}
+
 static int end_halt(const struct ctl_request *req, const struct conductor_status *before)
 {
     const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
@@ -190,8 +211,24 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
         return code;
     }
     cluster_print_line(req, "the halt has ended. Its reason: %s", text);
+    if (has_halted_again(req, before))
+        return CTL_REFUSED;
     warn_of_hole(before);
     return check_sequencers(req);
+}
+
+/* The fork is named even with --yes, so that it appears in the output of a script. */
+static bool may_cause_fork(const struct ctl_request *req, const struct conductor_status *status)
+{
+    char warning[CTL_HALT_SIZE];
+    snprintf(warning, sizeof warning,
+             "THIS FORKS THE CHAIN, because this cluster is superseded. %s. Continue only if the other cluster is "
+             "stopped, and its blocks are to be replaced.",
+             status->halt.reason);
+    if (!req->is_yes)
+        return ctl_confirm(req->command, warning, true);
+    fprintf(stderr, "%s\n", warning);
+    return true;
 }
 
 /* An operator who names one node may mean only its pause. Scripts are not asked, because they could not answer. */
@@ -222,14 +259,18 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
     }
-    if (is_halted && !may_end_halt(req, status))
+    if (is_halted && status->halt.is_superseded && !may_cause_fork(req, status))
+        return CTL_USAGE;
+    if (is_halted && !status->halt.is_superseded && !may_end_halt(req, status))
         return CTL_REFUSED;
     /* If a member's supervisor hangs, its rpcd waits 20 s for it. A halt must not last that much longer. */
     const long timeout_ms = is_halted ? CALL_TIMEOUT_SHORT_MS : CALL_TIMEOUT_LONG_MS;
     const int code = req->is_all ? switch_all(req, true, timeout_ms) : switch_one(req);
     if (!is_halted) {
         if (code == CTL_OK && keeps_halt)
-            cluster_print_line(req, "the chain stays halted. To end the halt: conductorctl resume");
+            cluster_print_line(req, "the chain stays halted. %s",
+                               status->halt.is_superseded ? "This cluster is superseded: see conductorctl doctor"
+                                                          : "To end the halt: conductorctl resume");
         else if (code == CTL_OK && status->shadow.mode != SHADOW_OFF)
             cluster_print_line(req, "the Go op-conductor stays in charge");
         else if (code == CTL_OK && is_cut_off && status->can_forward)

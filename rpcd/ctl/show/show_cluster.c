@@ -44,7 +44,9 @@ void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size)
     char when[CTL_TIME_SIZE];
     ctl_format_time(halt->wall_ms, when, sizeof when);
     when[strcspn(when, ".")] = '\0';
-    if (halt->kind == HALT_PAUSED)
+    if (halt->is_superseded)
+        snprintf(ret, size, "%s (since %s)", halt->reason, when);
+    else if (halt->kind == HALT_PAUSED)
         snprintf(ret, size, "the conductors were paused and the sequencer was stopped (at %s)", when);
     else
         snprintf(ret, size, "%s (ordered%s%s at %s)", halt->reason[0] != '\0' ? halt->reason : "no reason was given",
@@ -61,6 +63,11 @@ static void print_halt(FILE *out, const struct conductor_status *s)
                 "WARNING: %s BUILDS BLOCKS, although %s. There is no failover. To stop the chain: conductorctl halt. "
                 "To end the halt: conductorctl unpause --all\n",
                 sequencer, text);
+        return;
+    }
+    if (s->halt.is_superseded) {
+        fprintf(out, "THIS CLUSTER IS SUPERSEDED AND HAS HALTED: %s. Do not resume it: see conductorctl doctor\n",
+                text);
         return;
     }
     fprintf(out, "THE CHAIN IS HALTED: %s. To end the halt: conductorctl %s\n", text,

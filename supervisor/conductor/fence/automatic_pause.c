@@ -16,7 +16,8 @@ bool fence_is_stray_bootstrap(const struct facts *f)
 
 static bool old_cluster_runs(const struct facts *f)
 {
-    return f->cluster.last.fresh_bootstrap != 0 && f->cluster.last.other_cluster >= OTHER_CLUSTER_OLDER;
+    return (f->cluster.last.fresh_bootstrap != 0 && f->cluster.last.other_cluster >= OTHER_CLUSTER_OLDER) ||
+           fence_is_contested(f);
 }
 
 static bool has_ever_reported(const struct page_server *s)
@@ -79,11 +80,13 @@ static bool may_start_with_cluster(const struct facts *f)
 }
 
 /* Returns whether this node's op-node has another conductor: it commits its blocks, but none of them to this cluster.
- * Even after a resume, this node must then start no sequencer, which could end a halt under that conductor. */
+ * Even after a resume, this node must then start no sequencer, which could end a halt under that conductor. Only
+ * blocks after the start count. The successor of a single sequencer has seen uncommitted blocks until just before. */
 static bool commits_elsewhere(const struct fence *fence, const struct facts *f)
 {
     return fence_sees_uncommitted_blocks(fence, f) && !f->cluster.has_had_head && f->node.sequencer == SEQUENCER_RUNS &&
-           f->node.health.conductor_enabled == NODE_YES && f->progress.failed_ns == 0;
+           f->node.health.unsafe_head.number > f->node.started_number && f->node.health.conductor_enabled == NODE_YES &&
+           f->progress.failed_ns == 0;
 }
 
 struct required_pause fence_required_pause(const struct fence *fence, const struct facts *f)
@@ -130,6 +133,18 @@ struct required_pause fence_required_pause(const struct fence *fence, const stru
     return (struct required_pause){f->controls.pause, ""};
 }
 
+static const char *find_refusal(const struct facts *f)
+{
+    if (f->cluster.last.has_blocks == 0 && fence_is_contested(f))
+        return "another cluster has this chain's blocks, and lists servers of this one as its former members. Stop "
+               "all servers of this cluster, move their storage aside, and add them there (conductorctl add-voter)";
+    if (old_cluster_runs(f))
+        return "other servers of this server's old cluster are running: add this server there (conductorctl "
+               "add-voter). Only if that cluster has lost its majority for good, stop them and move their storage "
+               "aside";
+    return NULL;
+}
+
 struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
 {
     /* A resume is not allowed while op-node receives the blocks of a sequencer outside the cluster. The operator may
@@ -147,11 +162,6 @@ struct resume_answer fence_answer_resume(const struct fence *fence, const struct
             .refusal = "op-node receives blocks that no member of this cluster builds: another sequencer is running. "
                        "Add this server to that sequencer's cluster (run conductorctl add-voter there), or stop that "
                        "sequencer"};
-    return (struct resume_answer){
-        .is_pending = f->now_ns < fence_quiet_period_end_ns(fence, f, asked_ns),
-        .refusal = old_cluster_runs(f)
-                       ? "other servers of this server's old cluster are running: add this server there "
-                         "(conductorctl add-voter). Only if that cluster has lost its majority for good, "
-                         "stop them and move their storage aside"
-                       : NULL};
+    return (struct resume_answer){.is_pending = f->now_ns < fence_quiet_period_end_ns(fence, f, asked_ns),
+                                  .refusal = find_refusal(f)};
 }

@@ -45,6 +45,8 @@ enum node_tristate sequencer_state_as_tristate(enum sequencer_state state)
 
 void op_node_observe_sequencer(struct op_node *n, enum sequencer_observation observation)
 {
+    if (n->sequencer != SEQUENCER_RUNS)
+        n->started_number = n->health.unsafe_head.number;
     n->sequencer = sequencer_state_next(n->sequencer, observation);
     if (n->sequencer <= SEQUENCER_IDLE)
         n->was_idle = true;
@@ -123,6 +125,8 @@ struct op_node_changes op_node_on_health(struct op_node *n, const struct msg_hea
     changes.is_accepted = true;
     if (h->node_reachable != 0)
         n->has_answered = true;
+    if (h->conductor_enabled != NODE_DONT_KNOW)
+        n->lacks_conductor = h->conductor_enabled == NODE_NO;
     changes.has_abandoned_blocks = h->rewind_count > n->health.rewind_count;
     if (h->is_identified != 0 && chain_id_differs(&h->facts.chain, &n->health.facts.chain))
         n->block_time = (struct block_time){0};

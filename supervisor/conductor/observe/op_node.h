@@ -50,6 +50,8 @@ struct op_node {
     uint32_t incarnation;
     enum sequencer_state sequencer;
     bool was_idle; /* The sequencer has been seen idle, so if it runs now, it was started after this conductor. */
+    uint64_t started_number; /* The unsafe head when the sequencer was last found to have started. */
+    bool lacks_conductor; /* op-node has last reported its conductor as disabled. This outlasts an outage of op-node. */
     struct msg_health health;
     /* The next three fields describe the last full health check. */
     bool is_checked;  /* The current op-node process has had a full check. */

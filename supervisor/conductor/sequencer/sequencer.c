@@ -103,20 +103,44 @@ void sequencer_on_process(struct sequencer *q, bool is_up)
         sequencer_on_event(q, EVENT_NODE_DOWN);
 }
 
+static void cancel_commands(struct sequencer *q)
+{
+    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
+    replay_cancel(q);
+}
+
+static bool is_starting_on_consensus_head(const struct sequencer *q)
+{
+    return sequencer_is_starting(q->step) && q->operation.verb != NODE_CMD_START_ON_OWN_HEAD;
+}
+
+static void cancel_start(struct sequencer *q)
+{
+    if (q->operation.verb == NODE_CMD_ACCEPT_RUNNING)
+        sequencer_on_event(q, EVENT_CANCEL);
+    else /* The start in progress could still take effect on the previous head, so a stop must follow it. */
+        sequencer_stop(q);
+}
+
 /* Handles a rewind of the consensus head. Ends every replay and sequencer start that could still put op-node on the
  * discarded blocks. */
 static void on_rewind(struct sequencer *q)
 {
-    (void)sequencer_send(q, ROLE_HEALTHD, MSG_NODE_CMD, 0, &(struct msg_node_cmd){.verb = NODE_CMD_CANCEL}, -1);
-    replay_cancel(q);
+    cancel_commands(q);
     permit_on_event(q, PERMIT_HEAD_REWOUND, "consensus discarded blocks");
     q->start = q->restart = (struct retry){0};
-    if (!sequencer_is_starting(q->step) || q->operation.verb == NODE_CMD_START_ON_OWN_HEAD)
+    if (is_starting_on_consensus_head(q))
+        cancel_start(q);
+}
+
+/* Handles the adoption of a higher head. Suppose that a resume triggers both a start on block 33 and the adoption of
+ * block 35. kona-node would gossip a second block 34 although its commit is rejected. */
+static void on_advance(struct sequencer *q)
+{
+    if (!is_starting_on_consensus_head(q))
         return;
-    if (q->operation.verb == NODE_CMD_ACCEPT_RUNNING)
-        sequencer_on_event(q, EVENT_CANCEL);
-    else /* The start in progress could still take effect on the discarded head, so a stop must follow it. */
-        sequencer_stop(q);
+    cancel_commands(q);
+    cancel_start(q);
 }
 
 void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m)
@@ -125,6 +149,8 @@ void sequencer_on_head_event(struct sequencer *q, const struct msg_head_event *m
 
     if (m->kind == HEAD_REWOUND)
         on_rewind(q);
+    else if (m->kind == HEAD_ADVANCED)
+        on_advance(q);
     else if (is_rejected_commit && sequencer_leads(q) && m->term == q->facts->cluster.last.term)
         permit_on_rejection(q, m);
 }

@@ -72,6 +72,20 @@ static void a_hanging_command_is_killed_and_the_newest_leader_is_reported(void *
     expect("[hook] a-a 5 true\n");
 }
 
+static void after_an_unclean_end_the_hook_runs_without_a_leader(void **state)
+{
+    (void)state;
+    lead("", 0);
+    now_ns += HOOK_NO_LEADER_NS;
+    expect("");
+    leader_hook_note_unclean_end(&hook, now_ns);
+    expect("");
+    now_ns += HOOK_NO_LEADER_NS;
+    expect("[hook] - 0 false\n");
+    now_ns += HOOK_NO_LEADER_NS;
+    expect("");
+}
+
 static void only_a_lasting_lack_of_a_leader_runs_the_hook(void **state)
 {
     (void)state;
@@ -110,6 +124,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_hanging_command_is_killed_and_the_newest_leader_is_reported, setup, teardown),
         cmocka_unit_test_setup_teardown(only_a_lasting_lack_of_a_leader_runs_the_hook, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stop_waits_briefly_and_reports_the_newest_leader, setup, teardown),
+        cmocka_unit_test_setup_teardown(after_an_unclean_end_the_hook_runs_without_a_leader, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stopping_leader_runs_the_hook, setup, teardown),
     };
     return cmocka_run_group_tests_name("leader_hook", tests, NULL, NULL);

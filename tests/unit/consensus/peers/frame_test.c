@@ -199,7 +199,7 @@ static void test_a_hello_may_end_before_its_challenge(void **state)
     struct frame f;
     (void)state;
     frame_encode(EX_HELLO, &wire);
-    wire.len -= sizeof(struct frame_challenge) + sizeof(struct frame_formation) + FEATURES_BYTES;
+    wire.len -= sizeof(struct frame_challenge) + sizeof(struct frame_formation) + FEATURES_BYTES + CHAIN_ID_BYTES;
     seal_payload(wire.data, wire.len);
     assert_int_equal(frame_decode_one(&wire, SIZE_MAX, &f), 1);
     assert_string_equal(f.hello.version, "v1.2.3");
@@ -322,7 +322,7 @@ static void a_status_report_carries_every_fact(void **state)
 }
 
 /* What a status report has beyond those of release 0.3.0. */
-#define AFTER_SHADOW_BYTES (sizeof(uint64_t) + sizeof(struct hole_report))
+#define AFTER_SHADOW_BYTES (sizeof(uint64_t) + sizeof(struct hole_report) + sizeof(struct split_brain_report))
 #define AFTER_ATTEMPT_BYTES (sizeof(struct incident_report) + sizeof(struct shadow_report) + AFTER_SHADOW_BYTES)
 #define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report) + AFTER_ATTEMPT_BYTES)
 
@@ -409,6 +409,21 @@ static void a_status_report_carries_the_incident_report(void **state)
     assert_int_equal(got.report.incident.basis, STALL_BASIS_NONE);
 }
 
+static void a_status_report_carries_the_split_brain_report(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true, .report.split_brain = {VETO_OTHER_CLUSTER, {7, 8, "b"}}}, got;
+    (void)state;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.split_brain, &sent.report.split_brain, sizeof sent.report.split_brain);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.split_brain, &got), 0);
+    assert_int_equal(got.report.split_brain.veto, VETO_NONE);
+    out.small[out.payload_len - 1] = 'x'; /* The name is no longer terminated. */
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_int_equal(got.report.split_brain.other_cluster.height, 0);
+}
+
 static void a_status_report_carries_the_shadow_report(void **state)
 {
     struct frame_out out = {.payload_len = 0};
@@ -448,6 +463,7 @@ int main(void)
         cmocka_unit_test(a_status_report_carries_the_branch_report),
         cmocka_unit_test(a_status_report_carries_the_incident_report),
         cmocka_unit_test(a_status_report_carries_the_shadow_report),
+        cmocka_unit_test(a_status_report_carries_the_split_brain_report),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -217,7 +217,9 @@ static void the_first_head(void **state)
     in = question(51, 1, 1);
     members.of[2].is_recent = false; /* it is down, and its last report counts */
     assert_int_equal(ask(&in).action, PAYLOAD_EXTEND);
-    members.of[2].is_head_known = false;
+    members.of[2].may_sequence_alone = true;
+    assert_int_equal(ask(&in).action, PAYLOAD_RETRY);
+    members.of[2].may_sequence_alone = members.of[2].is_head_known = false;
     assert_int_equal(ask(&in).action, PAYLOAD_RETRY);
     assert_int_equal(ask(&in).rc, OC_ENOTYET);
     members.of[2] =

@@ -278,6 +278,10 @@ static int on_supervisor(void *ctx, struct chan_msg *msg)
         open_rpcd(n);
         break;
     case MSG_HEAD_EVENT:
+        if (((const struct msg_head_event *)msg->body)->kind == HEAD_ADVANCED) {
+            n->advances++;
+            break;
+        }
         n->head_event = *(const struct msg_head_event *)msg->body;
         n->head_events++;
         break;

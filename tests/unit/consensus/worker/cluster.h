@@ -44,6 +44,7 @@ struct cnode {
     struct msg_transfer_result transfer;
     struct msg_payload_result payload;
     unsigned head_events;
+    unsigned advances; /* HEAD_ADVANCED is counted only here. */
     struct msg_head_event head_event;
     int result_fd; /* of the newest export or payload answer; -1 */
 };

@@ -244,6 +244,7 @@ static void test_head_of_the_majority_is_adopted(void **state)
     assert_int_equal(node_export(&cluster, leader, later.id.number), 0);
     assert_memory_equal(&cluster.nodes[leader].export_result.head, &later.id, sizeof later.id);
     assert_int_equal(cluster.nodes[leader].head_event.kind, HEAD_ADOPTED);
+    assert_int_equal(cluster.nodes[leader].advances, 1);
     assert_int_equal(node_commit(&cluster, leader, &next, COMMIT_MS), 0);
     block_free(&ahead);
     block_free(&later);
