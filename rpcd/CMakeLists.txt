@@ -35,7 +35,7 @@ install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-co
 
 # conductorctl shares the method table and the tokens with rpcd.
 file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/doctor/*.c ctl/pki/*.c ctl/show/*.c ctl/cluster/*.c
-     ctl/repair/*.c ctl/rollout/*.c)
+     ctl/migrate/*.c ctl/repair/*.c ctl/rollout/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
 target_link_libraries(oc_ctl PUBLIC oc_findings oc_outbound oc_tls PkgConfig::CJSON PkgConfig::CRYPTO)

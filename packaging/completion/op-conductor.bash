@@ -6,7 +6,7 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause unpause resume drain undrain stop transfer bootstrap shadow add-voter add-nonvoter demote remove node restart override adopt-head discarded accept-loss backup restore force-new-cluster token pki invite rollout call help'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause unpause resume drain undrain stop transfer bootstrap migrate shadow add-voter add-nonvoter demote remove node restart override adopt-head discarded accept-loss backup restore force-new-cluster token pki invite rollout call help'
     case $prev in
         --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
@@ -17,7 +17,7 @@ _conductorctl() {
         token) COMPREPLY=($(compgen -W 'batcher node operate read' -- "$cur")); return ;;
         pki) COMPREPLY=($(compgen -W 'init issue' -- "$cur")); return ;;
         rollout) COMPREPLY=($(compgen -W 'guard prepare' -- "$cur")); return ;;
-        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members node override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
+        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members migrate node override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
         restart) COMPREPLY=($(compgen -W 'consensus healthd rpcd relay' -- "$cur")); return ;;
     esac
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -38,6 +38,7 @@ _conductorctl() {
             halt) words='--reason --timeout' ;;
             leader) words='--node' ;;
             members) words='--node' ;;
+            migrate) words='--timeout --abort --node-rpc' ;;
             node) words='--node --rolling --grace -n --follow --timeout --force' ;;
             override) words='--node' ;;
             pause) words='--node --all' ;;

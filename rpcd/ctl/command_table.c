@@ -123,7 +123,7 @@ const struct command command_table[] = {
                     "new cluster. Exits with 1 if no voter may sequence after the halt.",
      .risks = "It ends a halt for the whole cluster, even with `--node`, which asks first on a terminal. To end only a "
               "pause, use "
-              "`unpause`.",
+              "`unpause`. Resuming a superseded cluster forks the chain, so the command names the fork and asks twice.",
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
      .manual = "reference/pauses.md"},
@@ -171,6 +171,22 @@ const struct command command_table[] = {
      .risks = "This node and the nodes with an RPC address are resumed, so sequencing can start.",
      .examples = "conductorctl bootstrap a=host-a:50050 b=host-b:50050@host-b:8547 c=host-c:50050@host-c:8547",
      .manual = "reference/deployment.md#cluster-bootstrap"},
+    {"migrate", "[NAME]", 0, 1, COMMAND_CONFIRMS_ITSELF | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_migrate,
+     .summary = "switch the chain from a single sequencer to this cluster",
+     .description =
+         "Run it on the host whose op-node sequences without a conductor. It checks that the voter NAME is ready and "
+         "follows that sequencer's blocks, stops that sequencer, transfers leadership to NAME, and waits until the new "
+         "blocks arrive by gossip. Without NAME, it picks the first ready voter. You can repeat the command after an "
+         "interruption.\n\n"
+         "If the cluster commits no block, the command pauses the other voters and starts the old sequencer again. It "
+         "does so only once every other voter has confirmed that it does not sequence, and a leader that the cluster "
+         "has no block. Otherwise it starts nothing, and names the next step. Either way it exits with 1.",
+     .risks =
+         "An old op-node that restarts without `--sequencer.stopped` sequences again and forks the chain. Add that "
+         "flag to its unit first. The chain stalls if the command is interrupted, until you repeat it.",
+     .examples = "sudo conductorctl migrate seq-2\n"
+                 "sudo conductorctl migrate --abort",
+     .manual = "migrate.md#from-a-single-sequencer"},
     {"shadow take-over", "", 0, 0, COMMAND_CONFIRMS, METHOD_TAKE_OVER, ctl_switch_control,
      .summary = "take over the chain from the Go op-conductor",
      .description = "Makes this shadowing cluster commit the chain's blocks from the next one on, and pauses the Go "

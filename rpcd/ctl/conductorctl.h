@@ -44,6 +44,8 @@ struct ctl_request {
     bool is_yes;                         /* --yes skips the confirmation prompts. */
     bool is_if_healthy;                  /* transfer NAME does nothing unless NAME is as healthy as the leader. */
     bool is_forced;                      /* --force skips the command's safety checks. */
+    bool is_abort;                       /* --abort makes migrate go back to the old sequencer. */
+    const char *node_rpc;                /* The address of --node-rpc, or NULL. */
     bool is_dry_run;                     /* --dry-run only shows what the command would discard. */
     const char *rpc;                     /* The URL or Unix socket of the conductor to call: --rpc or its default. */
     char rpc_text[CTL_RPC_SIZE];         /* Storage for `rpc`. */
@@ -185,6 +187,7 @@ int ctl_pause(const struct ctl_request *req);
 int ctl_resume(const struct ctl_request *req);
 int ctl_unpause(const struct ctl_request *req);
 int ctl_switch_control(const struct ctl_request *req);
+int ctl_migrate(const struct ctl_request *req);
 int ctl_drain(const struct ctl_request *req);
 int ctl_undrain(const struct ctl_request *req);
 int ctl_transfer(const struct ctl_request *req);

@@ -39,41 +39,6 @@ def lose_machine(node):
     shutil.rmtree(node.dir / "node", ignore_errors=True)
 
 
-@scenario(form=False, kinds={i: OutsideNode for i in range(3)})
-def from_one_sequencer_to_three(s):
-    """A chain with one op-node and no conductor becomes a cluster of three. The chain pauses for one handover only."""
-    first, second, third = s.c.nodes
-    first.start_op_node("--conductor.enabled=false")
-    for n in (second, third):
-        n.start_op_node("--sequencer.stopped")
-    cl.wait_for(lambda: s.el_head(first) >= 10, 20, "a live chain")
-    for n in s.c.nodes:
-        s.start(n, bootstrap=n is first)
-    for n in s.c.nodes:
-        n.wait_rpc()
-    first.wait_leading()
-    for n in (second, third):
-        ctl(first, "add-voter", n.name, n.consensus_addr)
-    s.wait_ready(second, third)
-    time.sleep(4)  # so long a new member looks for other sequencers; an operator is not faster
-    assert first.sequencing() and not first.status()["unsafe_head"], "the cluster has meddled"
-
-    def hand_over():
-        first.node_call("admin_stopSequencer")
-        ctl(first, "transfer", second.name)
-        ctl(second, "wait-ready", "--leading")
-
-    s.cost("sequencing goes to the second, by its conductor", hand_over, lambda: s.c.wait_sequencer(10), 10)
-    assert s.c.leader() is second and s.costs[-1]["gap_ms"] < 2000
-    first.stop_op_node()
-    first.start_op_node("--sequencer.stopped")
-    ctl(first, "resume")
-    ctl(first, "wait-ready")
-    s.cost("and back to the first, a member now", lambda: ctl(second, "transfer", first.name, first.consensus_addr),
-           lambda: s.c.wait_sequencer(10, not_this=second), 10)
-    assert s.costs[-1]["gap_ms"] < 2000
-
-
 @scenario(nodes=6, form=False)
 def blue_and_green(s):
     """Three new machines join, take over, and the three old ones are removed."""

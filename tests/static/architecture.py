@@ -112,6 +112,7 @@ MAY_INCLUDE = {
         "metrics": "access report rpc status",
         "ctl/cluster": "ctl fields findings report",
         "ctl/doctor": "ctl fields findings report",
+        "ctl/migrate": "ctl ctl/cluster fields report",
         "ctl/pki": "ctl",
         "ctl/repair": "ctl fields report",
         "ctl/rollout": "ctl fields",

@@ -99,6 +99,8 @@ COMMANDS = {
     "adopt_majority": Command("adopt-head majority", needs_fault=True),
     "take_over": Command("shadow take-over", in_charge="go"),
     "hand_back": Command("shadow hand-back", in_charge="us"),
+    "migrate": Command("migrate {follower.name} --timeout 5"),
+    "migrate_abort": Command("migrate --abort", needs_fault=True),
     "deploy": Command("deploy", run=deploy_to_all),
 }
 

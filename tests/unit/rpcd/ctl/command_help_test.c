@@ -144,7 +144,8 @@ static void errors_suggest_a_command_or_its_help(void **state)
         {"'node stop'", "did you mean node stop?"},
         {"drain", "usage: conductorctl drain NAME (see conductorctl drain --help)"},
         {"--bogus node stop --yes", "unknown option '--bogus' (see conductorctl node stop --help)"},
-        {"stop --timeout 1", "wait-ready, bootstrap, halt, drain, node restart (see conductorctl stop --help)"},
+        {"stop --timeout 1",
+         "wait-ready, bootstrap, halt, drain, node restart, migrate (see conductorctl stop --help)"},
         {"halt --node b", "accept-loss, call (see conductorctl halt --help)"},
         {"override maybe", "(see conductorctl override --help)"},
     };

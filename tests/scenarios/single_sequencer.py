@@ -1,0 +1,181 @@
+"""conductorctl migrate, when the switch is refused, fails or is interrupted. procedures/ has the accidents around it."""
+import signal
+import subprocess
+import time
+
+import pytest
+
+from publishing import findings
+from replicas import entry
+from scene import OutsideNode, WitnessNode, cl, scenario, wall_ms
+from two_clusters import sequences_alone
+
+pytestmark = pytest.mark.production_timing
+NO_CONDUCTOR = "--conductor.enabled=false"
+SINGLE = {"form": False, "block_time_ms": 1000, "flags": ["--raft.heartbeat-timeout=1s"],
+          "kinds": dict.fromkeys(range(3), OutsideNode)}
+
+
+def install(s):
+    """Steps 1 and 2 of the page. Returns the nodes, the old sequencer first."""
+    old, *others = s.c.nodes
+    sequencers = [n for n in others if isinstance(n, OutsideNode)]
+    old.start_op_node(NO_CONDUCTOR)
+    for n in sequencers:
+        n.start_op_node("--sequencer.stopped")
+    cl.wait_for(lambda: s.el_head(old) >= 2, 20, "a live chain")
+    s.start_all()
+    old.wait_leading()
+    for n in others:
+        n.wait_consensus()
+        old.ctl("add-voter", n.name, n.consensus_addr)
+    s.wait_ready(*sequencers)
+    return s.c.nodes
+
+
+def migrate(node, *words, code=0):
+    return node.ctl("migrate", "--yes", *words, code=code)
+
+
+def assert_costs_no_slot(s, switch):
+    since_ms = wall_ms()
+    switch()
+    times = [block["t"] for block in s.c.journal_events("gossiped", since_ms)]
+    gap_ms = max(later - earlier for earlier, later in zip(times, times[1:]))
+    assert gap_ms < 2 * s.c.block_time_ms, f"the switch took {gap_ms} ms between two blocks"
+
+
+@scenario(**SINGLE)
+def from_one_sequencer_to_three(s):
+    """The old host's conductor restarts first, so it no longer leads."""
+    old, successor, third = install(s)
+    old.stop()
+    assert "must be running" in migrate(old, successor.name, code=3)
+    sequences_alone(s, old, 4)
+    s.start(old, bootstrap=True)
+    cl.wait_for(lambda: (old.try_status() or {}).get("node_head"), 20, "the old host's conductor")
+    assert_costs_no_slot(s, lambda: migrate(old, successor.name))
+    assert "has been paused" not in successor.log_text()
+    assert s.sequencing_nodes() == [successor] and "already" in migrate(old, third.name)
+    assert "has committed blocks" in migrate(old, "--abort", code=1)
+    old.stop_op_node()
+    old.start_op_node("--sequencer.stopped")
+    old.ctl("unpause")
+    old.ctl("transfer", old.name, old.consensus_addr)
+    s.c.wait_sequencer(not_this=successor)
+
+
+@scenario(**{**SINGLE, "kinds": {0: OutsideNode, 1: OutsideNode, 2: WitnessNode}})
+def a_switch_with_a_witness(s):
+    """Only the old op-node can confirm the gossip."""
+    old, successor, witness = install(s)
+    assert "witness" in migrate(old, witness.name, code=1)
+    assert_costs_no_slot(s, lambda: migrate(old))
+    assert s.sequencing_nodes() == [successor]
+
+
+@scenario(**SINGLE)
+def a_refused_switch_changes_nothing(s):
+    old, successor, third = install(s)
+    since_ms = wall_ms()
+    assert "--sequencer.stopped" in old.ctl("migrate", successor.name, code=2)
+    assert "not a member" in migrate(old, "nobody", code=1)
+    assert "Name another voter" in migrate(old, old.name, code=1)
+    assert "Run this on the single sequencer" in migrate(third, successor.name, code=1)
+    assert "--node-rpc" in migrate(old, "--node-rpc", f"http://127.0.0.1:{third.node_port}", code=1)
+    successor.ctl("pause")
+    assert "unpause" in migrate(old, successor.name, code=1)
+    successor.ctl("unpause")
+    third.kill_tree()
+    cl.wait_for(lambda: "member_unreachable" in findings(old), 10, "the loss of the third node")
+    assert f"{third.name} reports none" in migrate(old, successor.name, code=1)
+    assert "sequences" in migrate(old, "--abort")
+    assert s.sequencing_nodes() == [old] and not s.count(old, "sequencer_stopped", since_ms) and not s.starts(since_ms)
+
+
+@scenario(**SINGLE)
+def a_successor_on_another_branch_is_refused(s):
+    """Its head is as high as the old sequencer's, which has stopped."""
+    old, successor, _ = install(s)
+    old.node_call("admin_stopSequencer")
+    cl.wait_for(lambda: s.el_head(successor) == s.el_head(old), 10, "the last block")
+    s.switch(successor, no_sync=1, fork=1)
+    cl.wait_for(lambda: entry(old, successor)["record"]["unsafe_head"]["hash"] == s.sim(successor)["head_hash"], 10,
+                "the successor to report its other block")
+    said = migrate(old, successor.name, code=1)
+    assert "same branch" in said and "migrate --abort" in said and not s.sequencing_nodes(), said
+    assert "sequences again" in migrate(old, "--abort")
+    s.wait_moving(2)
+
+
+@scenario(**SINGLE)
+def a_failed_switch_goes_back(s):
+    """The successors' sequencers start, but their commits fail. The next attempt works."""
+    old, *others = install(s)
+    for n in others:
+        s.switch(n, lose_commits=1000)
+    assert "sequences again" in migrate(old, others[0].name, "--timeout", "3", code=1)
+    assert all(n.call("conductor_paused") for n in others)
+    cl.wait_for(lambda: not any(n.status()["halt"] for n in s.c.nodes), 5, "the command's own halt to end")
+    for n in others:
+        s.switch(n, lose_commits=0)
+        n.stop()
+        s.start(n)  # That ends the pause.
+    sequences_alone(s, old, 6)
+    migrate(old, others[1].name)
+    assert s.sequencing_nodes() == [others[1]]
+
+
+def begin_switch(s, old, *words):
+    """Returns the running command, once it has stopped the old sequencer."""
+    command = subprocess.Popen([s.c.bin_dir / "conductorctl", "--rpc", f"http://127.0.0.1:{old.rpc_port}", "migrate",
+                                "--yes", *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    cl.wait_for(lambda: not old.sequencing(), 30, "the old sequencer to stop")
+    return command
+
+
+@scenario(**SINGLE)
+def a_failed_switch_needs_every_answer(s):
+    """The successor hangs just after its start. Its commit could still succeed, so nothing is started."""
+    old, successor, third = install(s)
+    for n in (successor, third):
+        s.switch(n, lose_commits=1000)
+    command = begin_switch(s, old, successor.name, "--timeout", "3")
+    cl.wait_for(successor.sequencing, 10, "the successor to start")
+    successor.kill_tree(signal.SIGSTOP)
+    said = command.communicate(timeout=90)[0]
+    assert command.returncode == 1 and f"NOT STARTED: {successor.name} does not answer" in said, said
+    assert not old.sequencing()
+    successor.kill_tree(signal.SIGCONT)
+    cl.wait_for(lambda: entry(old, successor)["record"]["age_ms"] < 500, 20, "the successor to report again")
+    if "Call admin_stopSequencer" in (said := migrate(old, "--abort", code=None)):  # It was paused as it thawed.
+        successor.node_call("admin_stopSequencer")
+        said = migrate(old, "--abort")
+    assert "sequences again" in said, said
+    sequences_alone(s, old, 4)
+
+
+@scenario(**SINGLE)
+def an_interrupted_switch_completes(s):
+    old, successor, _ = install(s)
+    command = begin_switch(s, old, successor.name)
+    command.kill()
+    command.communicate()
+    assert s.c.wait_sequencer() is successor
+    migrate(old, successor.name)
+
+
+@scenario(**SINGLE)
+def the_single_sequencer_is_lost_for_good(s):
+    """The others wait, because it would sequence again if it booted. doctor names the way out."""
+    old, *others = install(s)
+    top = s.el_head(old)
+    cl.wait_for(lambda: all(s.el_head(n) > top for n in others), 10, "a new block")
+    since_ms = wall_ms()
+    old.kill_tree()
+    old.stop_op_node()
+    time.sleep(15)
+    assert not s.starts(since_ms)
+    assert f"conductorctl remove {old.name}" in " ".join(others[0].ctl("doctor", code=4).split())
+    others[0].ctl("remove", old.name, "--yes")
+    s.wait_moving(2)
