@@ -19,7 +19,7 @@ def execute(stack, n, words):
     """Runs a translated command on node n and records it in log/operator.log. Returns the CompletedProcess."""
     begin = time.strftime("%H:%M:%S")
     if words[0] == "systemctl":
-        getattr(stack.processes, words[1])("con", n)
+        getattr(stack.processes, "start" if words[1] == "start" else "stop")("con", n)
         if words[1] == "start":  # The unit has Type=notify, so systemctl waits too.
             need(f"the conductor of seq-{n}", lambda: stack.ask(n, "conductor_status"), 30)
         done = subprocess.CompletedProcess(words, 0, "", "")

@@ -223,6 +223,32 @@ def quorum_lost(stack, outcome, procedure):
     return force_new_cluster(stack, outcome, procedure, survivors, WITNESSES)
 
 
+def machines_return(stack, outcome, procedure):
+    """two machines are given up for lost, and boot after the recovery; their op-nodes cannot cross the gap"""
+    def halts(n):
+        return ((stack.ask(n, "conductor_status") or {}).get("halt") or {}).get("cause") == "superseded"
+
+    survivor, lost = lose_leader_and_follower(stack, outcome)
+    stack.processes.kill("batcher")  # The old cluster must not learn of the new blocks from L1.
+    recovery = Procedure(stack, QUORUM_LOST)
+    for keyword, is_needed in (("stop", True), ("--dry-run", False), ("force-new-cluster", True), ("start", True),
+                               ("adopt-head", False), ("mv", False), ("unpause", True)):
+        recovery.step(keyword, [survivor] if is_needed else [])
+    wait_blocks([survivor], 5)
+    starts = outcome.count("started", lost)
+    stack.start_machines(lost)
+    need("the old cluster to halt", lambda: all(map(halts, lost)), 60)
+    time.sleep(REACTION_S)
+    outcome.require(outcome.count("started", lost) == starts, "the old cluster has started a sequencer")
+    outcome.require("superseded" in procedure.step("doctor", [survivor, lost[0]])[lost[0]], "doctor does not say so")
+    procedure.step("mv", lost)
+    procedure.step("start", lost)
+    procedure.step("add-voter", [])
+    for name, address in map(member, lost):
+        procedure.repeat([survivor], NAME=name, ADDRESS=address)
+    stack.resume_batches()
+
+
 def restore(stack, outcome, procedure):
     """all Raft storage is lost; one node is restored from an older backup and founds a new cluster"""
     _, (n, _) = begin(stack, outcome)

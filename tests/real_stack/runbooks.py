@@ -6,6 +6,7 @@ import manual
 import runbook_halts as halts
 import runbook_quorum as quorum
 import runbook_reorgs as reorgs
+import runbook_single as single
 
 Runbook = collections.namedtuple("Runbook", "function anchor settings page", defaults=({}, manual.EMERGENCIES))
 RUNBOOKS = {
@@ -17,6 +18,10 @@ RUNBOOKS = {
     "runbook_other_branch": Runbook(quorum.other_branch, "all-op-nodes-on-another-branch"),
     "runbook_heads_differ": Runbook(quorum.different_heads, "heads-differ-after-an-override"),
     "runbook_quorum_lost": Runbook(quorum.quorum_lost, quorum.QUORUM_LOST),
+    "runbook_machines_return": Runbook(quorum.machines_return, "when-lost-machines-return", {"el_peers": 0}),
+    "runbook_switch": Runbook(single.switch, single.SWITCH, single.SETTINGS, single.PAGE),
+    "runbook_switch_stopped": Runbook(single.switch_after_a_stop, single.SWITCH, single.SETTINGS, single.PAGE),
+    "runbook_switch_failed": Runbook(single.switch_after_a_failure, single.SWITCH, single.SETTINGS, single.PAGE),
     "runbook_restore": Runbook(quorum.restore, "backups", page="everyday.md"),
     "runbook_lost_log_tail": Runbook(quorum.lost_log_tail, "lost-log-tail"),
     "runbook_unproven_reorg": Runbook(reorgs.unproven_reorg, "unconfirmed-l1-reorg", {"l1_rpc": "none"}),

@@ -1,0 +1,1 @@
+"""Each documented procedure, interrupted after each of its steps by each accident."""
