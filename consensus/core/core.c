@@ -61,6 +61,18 @@ void core_note_logged_entry(struct core *core, struct entry *e)
         core->has_logged_block = true;
 }
 
+void core_note_recovered_entry(struct core *core, struct entry *e)
+{
+    struct proposal p;
+    core_note_logged_entry(core, e);
+    if (!proposal_entry_may_change_head(e) || proposal_decode(entry_payload(e), entry_len(e), &p) != 0)
+        return;
+    if (p.kind == PROPOSAL_SET_CHAIN_ID && chain_id_is_known(&p.chain))
+        core->startup_chain = p.chain;
+    if (hash_is_known(p.block.hash))
+        core->startup_head = p.block;
+}
+
 void core_note_membership(struct core *core, const struct membership *m)
 {
     if (!core_has_blocks(core) && identity_find_id(m, core->raft_id) != NULL)

@@ -44,6 +44,9 @@ struct core {
     struct log_wait *waits; /* All requests that wait for a log entry, oldest first. */
 
     /* Written by core.c. */
+    /* The head and the chain that the last such entries of the recovered log name, or all zeros. */
+    struct block_id startup_head;
+    struct chain_id startup_chain;
     uint64_t head_changed_ms;           /* When the consensus head last changed, or the time of startup. */
     uint64_t burst_began_ms;            /* When the latest burst of closely spaced consensus head changes began. */
     bool has_logged_block;              /* The log has contained a block, applied or not. */
@@ -64,6 +67,10 @@ const struct membership *core_membership(const struct core *core);
 /* Whether this server's cluster has a block or a second member. Until then, the server does not announce its cluster ID
  * to peers. A server that was started with --raft.bootstrap by mistake can thus still be added to the real cluster. */
 bool core_cluster_is_established(const struct core *core);
+/* These return the number of the consensus head plus 1, or 0 if there is none, and the chain. A node applies nothing
+ * after a restart until it has a leader, so until then they answer from the recovered log. */
+uint64_t core_known_height(const struct core *core);
+const struct chain_id *core_known_chain(const struct core *core);
 /* Whether this server has a block, in the log or in the state machine. */
 bool core_has_blocks(const struct core *core);
 /* Returns the feature level that the cluster may use (level.h): the lowest that a member announces, or the level of the
@@ -116,6 +123,8 @@ void core_reset_head_time(struct core *core, uint64_t now_ms);
 /* Records whether the log has ever contained a block. Call it for each entry that is recovered from the log or appended
  * to it. */
 void core_note_logged_entry(struct core *core, struct entry *e);
+/* Notes an entry of the recovered log, in the order of the log. */
+void core_note_recovered_entry(struct core *core, struct entry *e);
 /* Records whether this server is a member while it has no block yet. Call it with the newest Raft configuration
  * whenever the worker publishes its state. */
 void core_note_membership(struct core *core, const struct membership *m);

@@ -2,6 +2,7 @@
 
 #include "consensus/core/core.h"
 #include "shared/base/clock.h"
+#include "shared/base/log.h"
 #include "shared/base/time_limits.h"
 
 #include <endian.h>
@@ -15,19 +16,37 @@ _Static_assert(CLUSTER_NAME_BYTES == sizeof(uint64_t), "a status report holds th
  * above its members' heads, and the supervisor's fence guards its start. */
 static uint64_t own_height(const struct core *core)
 {
-    const struct block_id *head = state_head(core->state);
-    return head != NULL ? head->number + 1 : UINT64_MAX;
+    const uint64_t height = core_known_height(core);
+    return height != 0 ? height : UINT64_MAX;
+}
+
+void halt_superseded_start(const struct core *core, struct superseded_state *s)
+{
+    superseded_restore(&s->heard, storage_dismissed_clusters(core->storage));
+}
+
+static void store_dismissals(struct core *core, const struct superseded_state *s)
+{
+    uint64_t ids[CLUSTER_SERVERS_MAX];
+    superseded_list_stored(&s->heard, ids);
+    const int rc = storage_set_dismissed_clusters(core->storage, ids);
+    if (rc != 0)
+        LOG_WARN("Cannot store that this cluster was working beside another one, so it may halt after a restart",
+                 LOG_S("dir", core->config.storage_dir), LOG_E(rc));
 }
 
 void halt_superseded_on_hello(const struct core *core, struct superseded_state *s, const struct frame_hello *hello)
 {
-    const struct chain_id *chain = block_index_chain_id(state_block_index(core->state));
+    const struct chain_id *chain = core_known_chain(core);
     /* Before a forced cluster is resumed, the old cluster makes it refuse the resume. A halt would add nothing. */
     if (!chain_id_is_known(chain) || !chain_id_is_known(&hello->chain) || chain_id_differs(chain, &hello->chain) ||
         storage_identity(core->storage)->fresh_bootstrap)
         return;
-    struct other_cluster_report other = {.height =
-                                             (hello->features & FEATURE_FORCED) != 0 ? 0 : hello->formation.height};
+    struct other_cluster_report other = {.height = hello->formation.height,
+                                         .is_forced = (hello->features & FEATURE_FORCED) != 0};
+    /* Forcing a node commits the last block of its log, which its old cluster may never have committed. */
+    if (other.is_forced != 0 && other.height > 0)
+        other.height--;
     memcpy(&other.id, hello->cluster_id, sizeof other.id);
     other.id = le64toh(other.id);
     snprintf(other.name, sizeof other.name, "%s", hello->name);
@@ -79,9 +98,11 @@ void halt_superseded_review(struct core *core, struct superseded_state *s)
         return;
     const uint64_t wall_ms = clock_wall_ms() - (uint64_t)s->clock_error_ms;
     const uint64_t block_ms = s->block_ms != 0 ? s->block_ms : DEFAULT_BLOCK_TIME_MS;
-    if (halt_is_of_superseded_cluster(&state_orders(core->state)->halt) ||
-        superseded_is_head_fresh(state_head_timestamp(core->state), wall_ms, block_ms))
+    const bool is_fresh = superseded_is_head_fresh(state_head_timestamp(core->state), wall_ms, block_ms);
+    if (is_fresh || halt_is_of_superseded_cluster(&state_orders(core->state)->halt))
         superseded_dismiss_all(&s->heard);
+    if (is_fresh && superseded_mark_stored(&s->heard))
+        store_dismissals(core, s);
     const struct other_cluster_report *other = superseded_find(&s->heard, own_height(core));
     if (other != NULL && core_check_leader(core) == 0 && core_view(core).leader_ready)
         propose_halt(core, other);

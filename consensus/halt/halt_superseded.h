@@ -17,6 +17,8 @@ struct superseded_state {
     int64_t clock_error_ms;
 };
 
+/* Reads the stored dismissals. Call this once the storage is open. */
+void halt_superseded_start(const struct core *core, struct superseded_state *s);
 /* Notes the hello of another cluster that has answered at a member's address. */
 void halt_superseded_on_hello(const struct core *core, struct superseded_state *s, const struct frame_hello *hello);
 /* Reads the supervisor's part of this node's status report, and adds the other cluster that this node has heard. */

@@ -30,7 +30,7 @@ void superseded_note(struct other_clusters *c, const struct other_cluster_report
                      uint64_t now_ms)
 {
     struct heard_cluster *h = find_slot(c, report->id);
-    /* A member of that cluster that has just started announces the lower head of its snapshot. */
+    /* A member of that cluster that has just started can announce a lower head. */
     if (report->height >= h->report.height)
         h->report = *report;
     h->heard_ms = now_ms;
@@ -42,6 +42,29 @@ void superseded_dismiss_all(struct other_clusters *c)
 {
     for (unsigned i = 0; i < c->count; i++)
         c->of[i].is_dismissed = true;
+}
+
+bool superseded_mark_stored(struct other_clusters *c)
+{
+    bool has_changed = false;
+    for (struct heard_cluster *h = c->of; h < c->of + c->count; h++)
+        if (h->is_dismissed && !h->is_stored && h->report.is_forced == 0)
+            has_changed = h->is_stored = true;
+    return has_changed;
+}
+
+void superseded_list_stored(const struct other_clusters *c, uint64_t ret_ids[CLUSTER_SERVERS_MAX])
+{
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+        ret_ids[i] = c->of[i].is_stored ? c->of[i].report.id : 0;
+}
+
+void superseded_restore(struct other_clusters *c, const uint64_t ids[CLUSTER_SERVERS_MAX])
+{
+    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
+        if (ids[i] != 0)
+            *find_slot(c, ids[i]) =
+                (struct heard_cluster){.report.id = ids[i], .is_dismissed = true, .is_stored = true};
 }
 
 static bool supersedes(const struct heard_cluster *h, uint64_t height)

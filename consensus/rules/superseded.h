@@ -14,6 +14,10 @@
  * fresh later. Otherwise a follower that restarts beside the stray node would judge by the head in its snapshot, and
  * halt the chain when it is next elected. A superseded cluster never gets a fresh head, because its leader halts first.
  *
+ * A dismissal is stored once both clusters have blocks of their own. A restart of all members would otherwise halt the
+ * working chain after all. One from before the other cluster's first block is not stored: the old majority may return
+ * for a while in the middle of a recovery, and must still halt when it boots after the recovery.
+ *
  * The halt takes the place of the evidence, so that an operator who chooses this cluster can resume it. */
 #ifndef OC_CONSENSUS_RULES_SUPERSEDED_H
 #define OC_CONSENSUS_RULES_SUPERSEDED_H
@@ -30,6 +34,7 @@ struct heard_cluster {
     uint64_t heard_ms;      /* When this node last heard of it, if only from another member. */
     uint64_t first_hand_ms; /* When it last answered this node itself, or 0 if it never has. */
     bool is_dismissed;
+    bool is_stored; /* The dismissal outlasts a restart. */
 };
 
 /* It starts as all zeros. If it is full, the cluster that has been silent longest is forgotten. */
@@ -40,12 +45,16 @@ struct other_clusters {
 
 /* Returns whether a head with this timestamp is fresh. A timestamp of 0 is unknown, and not fresh. */
 bool superseded_is_head_fresh(uint64_t timestamp_s, uint64_t wall_ms, uint64_t block_ms);
-/* Notes a cluster. Its height is 0 if it has no blocks of its own, as after force-new-cluster. */
 void superseded_note(struct other_clusters *c, const struct other_cluster_report *report, bool is_first_hand,
                      uint64_t now_ms);
 /* Dismisses all clusters noted so far. Call it whenever the consensus head is fresh, or this rule's halt is in force.
  */
 void superseded_dismiss_all(struct other_clusters *c);
+/* Call this whenever the consensus head is fresh. Returns whether a further dismissal must be stored. */
+bool superseded_mark_stored(struct other_clusters *c);
+/* These list the IDs of the stored dismissals, with 0 in the unused places, and add them again after a restart. */
+void superseded_list_stored(const struct other_clusters *c, uint64_t ret_ids[CLUSTER_SERVERS_MAX]);
+void superseded_restore(struct other_clusters *c, const uint64_t ids[CLUSTER_SERVERS_MAX]);
 
 /* In the next three functions, `height` is the number of this cluster's consensus head plus 1. They return NULL if
  * there is no such cluster. */

@@ -175,7 +175,7 @@ const struct command command_table[] = {
      .summary = "switch the chain from a single sequencer to this cluster",
      .description =
          "Run it on the host whose op-node sequences without a conductor. It checks that the voter NAME is ready and "
-         "follows that sequencer's blocks, stops that sequencer, transfers leadership to NAME, and waits until the new "
+         "follows that sequencer's blocks, transfers leadership to NAME, stops that sequencer, and waits until the new "
          "blocks arrive by gossip. Without NAME, it picks the first ready voter. You can repeat the command after an "
          "interruption.\n\n"
          "If the cluster commits no block, the command pauses the other voters and starts the old sequencer again. It "

@@ -123,10 +123,9 @@ static void check_first_commit(struct doctor_report *r, const struct conductor_s
         doctor_add(
             r, DOCTOR_ERROR, FINDING_COMMITS_ELSEWHERE,
             "if another conductor runs this chain, restart every conductor of this cluster with --shadow.go-rpc or "
-            "--paused, and see " MANUAL_DIR "migrate.md. If it is the chain's single sequencer, run conductorctl "
-                                            "migrate on its host. Otherwise give that "
-            "op-node --conductor.enabled and this cluster's address, or stop its sequencer with admin_stopSequencer, "
-            "and then run conductorctl unpause --all",
+            "--paused. If that is the chain's single sequencer, run conductorctl migrate on its host. Otherwise give "
+            "that op-node --conductor.enabled and this cluster's address, or stop its sequencer with "
+            "admin_stopSequencer, and then run conductorctl unpause --all. See " MANUAL_DIR "migrate.md",
             "%s builds blocks, but this cluster has committed none. Its op-node commits to another conductor or "
             "to none, or this cluster rejects its blocks",
             conductor_status_find_sequencer(s));

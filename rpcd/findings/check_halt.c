@@ -29,6 +29,12 @@ static void report_halt(struct doctor_report *r, const struct conductor_status *
     else if (s->halt.kind == HALT_PAUSED)
         doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, TO_CONTINUE("unpause --all"),
                    "the chain is halted%s: the conductors were paused, and no sequencer runs", since);
+    else if (expected_blocks_despite_halt(s))
+        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED,
+                   "do not resume while that sequencer can run, or the chain may fork. If the chain has gone back to a "
+                   "single sequencer, disable this conductor",
+                   "this cluster is halted%s, but a sequencer outside it has continued the chain%s%s", since,
+                   reason[0] != '\0' ? ". The halt's reason: " : "", reason);
     else
         doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, TO_CONTINUE("resume"), "the chain is halted%s%s%s%s%s", since,
                    by[0] != '\0' ? ", by " : "", by, reason[0] != '\0' ? ": " : "", reason);

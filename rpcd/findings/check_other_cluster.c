@@ -13,7 +13,7 @@ static void report_contest(struct doctor_report *r, const struct conductor_statu
 {
     if (s->consensus_head.is_known)
         doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CLUSTER,
-                   "run conductorctl status on the former members. If they have a leader, " JOIN_OTHER_CLUSTER
+                   "run conductorctl status on the former members. If they sequence, " JOIN_OTHER_CLUSTER
                    ". Otherwise stop them, and move their storage aside. See " LOST_MACHINES,
                    "%s was made a new cluster, but members of its old cluster are running, so no sequencer starts",
                    m->id);
@@ -55,7 +55,8 @@ void doctor_check_other_cluster(struct doctor_report *r, const struct conductor_
 {
     if (s->halt.is_superseded)
         doctor_add(r, DOCTOR_ERROR, FINDING_SUPERSEDED,
-                   "do not resume. Instead, " JOIN_OTHER_CLUSTER ": see " LOST_MACHINES,
+                   "do not resume before you have compared the heads with an RPC node. If users have the other "
+                   "cluster's blocks, " JOIN_OTHER_CLUSTER ": see " LOST_MACHINES,
                    "this cluster is superseded, and has halted. %s", s->halt.reason);
     else if (s->other_cluster.id[0] != '\0')
         doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CLUSTER,

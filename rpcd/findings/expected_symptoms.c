@@ -39,6 +39,13 @@ bool expected_other_conductor(const struct conductor_status *s)
     return s->has_uncommitted_blocks && conductor_status_find_sequencer(s) != NULL;
 }
 
+bool expected_blocks_despite_halt(const struct conductor_status *s)
+{
+    /* kona-node can be a block or two ahead after the commits that the halt has rejected. */
+    return s->halt.kind == HALT_ORDERED && s->consensus_head.is_known &&
+           s->node_head.number > s->consensus_head.number + 2 && s->node_head.number > s->safe_head.number;
+}
+
 static bool has_stale_unsafe_head(const struct member_status *m)
 {
     return (m->failing & HEALTH_BIT(HEALTH_UNSAFE_LAG)) != 0;

@@ -36,5 +36,7 @@ bool expected_outdated_heads(const struct member_status *m);
 /* Returns whether the member is ready, or is unready only for an expected reason: a halt, a drain, or a head that is
  * stale while the leader builds the blocks missed during a halt or stall. */
 bool expected_ready(const struct conductor_status *s, const struct member_status *m);
+/* Returns whether op-node has received blocks from a sequencer outside the cluster during an ordered halt. */
+bool expected_blocks_despite_halt(const struct conductor_status *s);
 
 #endif

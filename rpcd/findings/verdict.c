@@ -64,6 +64,9 @@ static void append_impact(const struct conductor_status *s, enum finding_id outa
     case FINDING_NO_CLUSTER:
         APPEND(v, "this node can neither vote nor lead");
         return;
+    case FINDING_SUPERSEDED:
+        APPEND(v, "the chain continues in another cluster");
+        return;
     case FINDING_STALE_VIEW:
         APPEND(v, "this node's view of the cluster is stale, so ask another member");
         return;

@@ -22,6 +22,7 @@ enum start_veto {
 struct other_cluster_report {
     uint64_t id;               /* The public half of its cluster ID. */
     uint64_t height;           /* The number of its consensus head plus 1. */
+    uint64_t is_forced;        /* It has committed no block since force-new-cluster. */
     char name[SERVER_ID_SIZE]; /* The server that has answered. */
 };
 

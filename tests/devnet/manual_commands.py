@@ -50,7 +50,7 @@ def localize(word, places):
 
 
 def translate(line, places, values):
-    """Returns the words to run. `places` maps STORAGE and the like to the node's own. Raises ValueError if it cannot."""
+    """Returns the words to run. `places` maps STORAGE and the like to the node's own. Raises ValueError on failure."""
     def fill(match):
         if match[0] not in values:
             raise ValueError(f"the play has no value for {match[0]} in '{line}'")

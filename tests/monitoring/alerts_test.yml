@@ -109,6 +109,7 @@ tests:
       - {eval_time: 15m, alertname: OpConductorNoFlashblocks}
       - {eval_time: 15m, alertname: OpConductorFlashblocksSourceDown}
       - {eval_time: 16m, alertname: OpConductorGone}
+      - {eval_time: 16m, alertname: OpConductorSuperseded}
       - {eval_time: 16m, alertname: OpConductorHalted}
       - {eval_time: 16m, alertname: OpConductorDrained}
       - {eval_time: 16m, alertname: OpConductorNoLeader}

@@ -1,4 +1,4 @@
-"""conductorctl migrate, when the switch is refused, fails or is interrupted. procedures/ has the accidents around it."""
+"""conductorctl migrate, when the switch is refused, fails or is interrupted. procedures/ has the other accidents."""
 import signal
 import subprocess
 import time
@@ -67,9 +67,14 @@ def from_one_sequencer_to_three(s):
 
 @scenario(**{**SINGLE, "kinds": {0: OutsideNode, 1: OutsideNode, 2: WitnessNode}})
 def a_switch_with_a_witness(s):
-    """Only the old op-node can confirm the gossip."""
+    """The first attempt fails and goes back. In the second, only the old op-node can confirm the gossip."""
     old, successor, witness = install(s)
     assert "witness" in migrate(old, witness.name, code=1)
+    s.switch(successor, lose_commits=1000)
+    assert "sequences again" in migrate(old, "--timeout", "2", code=1)
+    s.switch(successor, lose_commits=0)
+    old.ctl("unpause", "--all")
+    cl.wait_for(lambda: s.sim(old)["head_slot_ms"] > wall_ms() - s.c.block_time_ms, 20, "timely blocks")
     assert_costs_no_slot(s, lambda: migrate(old))
     assert s.sequencing_nodes() == [successor]
 
@@ -83,6 +88,11 @@ def a_refused_switch_changes_nothing(s):
     assert "Name another voter" in migrate(old, old.name, code=1)
     assert "Run this on the single sequencer" in migrate(third, successor.name, code=1)
     assert "--node-rpc" in migrate(old, "--node-rpc", f"http://127.0.0.1:{third.node_port}", code=1)
+    third.stop_op_node()
+    third.start_op_node(NO_CONDUCTOR, "--sequencer.stopped")
+    cl.wait_for(lambda: third.status()["conductor_enabled"] is False, 10, "the op-node without a conductor")
+    assert "another one does" in migrate(old, "--node-rpc", f"http://127.0.0.1:{third.node_port}", code=1)
+    assert f"{old.name} sequences without a conductor" in migrate(third, "--abort", code=1)
     successor.ctl("pause")
     assert "unpause" in migrate(old, successor.name, code=1)
     successor.ctl("unpause")
@@ -124,6 +134,38 @@ def a_failed_switch_goes_back(s):
     sequences_alone(s, old, 6)
     migrate(old, others[1].name)
     assert s.sequencing_nodes() == [others[1]]
+
+
+@scenario(**SINGLE)
+def a_switch_does_not_go_back_below_a_members_head(s):
+    """The old op-node has lost its newest blocks in a crash, so the chain must continue in the cluster."""
+    old, *others = install(s)
+    s.wait_moving(3)
+    old.node_call("admin_stopSequencer")
+    cl.wait_for(lambda: len({s.el_head(n) for n in s.c.nodes}) == 1, 10, "all to have the last block")
+    s.switch(old, no_sync=1, rewind=3)
+    assert "would replace blocks" in migrate(old, "--abort", code=1) and not old.sequencing()
+    old.ctl("resume", "--all")
+    s.wait_moving(2)
+
+
+@scenario(**SINGLE)
+def a_resume_beside_a_single_sequencer_is_warned_of(s):
+    """The chain has gone back to a single sequencer, and the halted conductors still run."""
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.begin()
+    lead = s.c.wait_sequencer()
+    single = s.others(lead)[0]
+    single.stop()
+    single.stop_op_node()
+    single.start_op_node(NO_CONDUCTOR, "--sequencer.stopped")
+    lead.ctl("halt", "--yes")
+    cl.wait_for(lambda: s.el_head(single) == s.el_head(lead), 10, "the last block")
+    single.node_call("admin_startSequencer", s.sim(single)["head_hash"])
+    cl.wait_for(lambda: "do not resume" in " ".join(lead.ctl("doctor", code=None).split()), 20, "doctor's warning")
+    assert "OUTSIDE THIS CLUSTER" in lead.ctl("resume")
+    sequences_alone(s, single, 4)
 
 
 def begin_switch(s, old, *words):

@@ -2,11 +2,13 @@
 import json
 import shutil
 import signal
+import subprocess
 import time
 
 import pytest
 
 import replicas
+from operate_discover import Described
 from publishing import findings
 from scene import cl, scenario, wall_ms
 from shadow import fetch
@@ -103,8 +105,38 @@ def a_cluster_is_superseded_during_a_halt(s):
     s.wait_moving(3, 45)
     boot_without_peers(s, [lead, other])
     cl.wait_for(lambda: lead.status()["other_cluster"] and lead.status()["leader"]["id"], 20, "contact")
+    described = Described(lead)
+    described.call(lead, "conductor_status")
+    assert "OtherCluster" in described.seen_types
     assert cause_of_halt(lead) == "operator" and "HAS HALTED AGAIN" in lead.ctl("resume", code=1)
     sequences_alone(s, survivor, 3)
+
+
+@scenario(**TIMING)
+def a_survivor_without_a_quorum_still_supersedes(s):
+    """The new cluster has lost its second voter, and the survivor has restarted, so it has applied none of its log.
+    Later it is forced again, and has then no new block. The old majority must halt both times."""
+    survivor, lost = recover_on_a_survivor(s)
+    added = cl.Node(s.c, 3, cl.free_ports(4))
+    s.c.nodes.append(added)
+    s.start(added)
+    added.wait_consensus()
+    survivor.ctl("add-voter", added.name, added.consensus_addr)
+    for n in (survivor, added):
+        n.kill_tree()
+    for n in lost:
+        subprocess.run(["cp", "-a", "--sparse=always", n.raft_dir, n.dir / "before-the-halt"], check=True)
+    s.start(survivor)
+    boot_without_peers(s, lost)
+    wait_superseded(lost)
+
+    for n in lost:
+        n.kill_tree()
+        shutil.rmtree(n.raft_dir)
+        (n.dir / "before-the-halt").rename(n.raft_dir)
+    force(s, survivor)
+    boot_without_peers(s, lost)
+    wait_superseded(lost)
 
 
 @pytest.mark.nightly
@@ -123,7 +155,8 @@ def a_thawed_majority_halts(s):
 
 @scenario(nodes=5, sim=NO_PEERS, **TIMING)
 def a_stray_cluster_halts_no_working_chain(s):
-    """One of five members is forced by mistake, and sequences. The others only report that, also after a stall."""
+    """One of five members is forced by mistake, and sequences. The others only report that, also after a stall
+    and after a restart."""
     lead = s.c.wait_sequencer()
     stray, *others = s.others(lead)
     stray.stop()
@@ -149,6 +182,14 @@ def a_stray_cluster_halts_no_working_chain(s):
     cl.wait_for(lambda: sum(s.count(n, "acknowledged", since_ms) for n in others) > 3, 60, "the chain to continue")
     assert all(cause_of_halt(n) is None and n.status()["other_cluster"]["id"] == stray.name for n in others)
     assert "other_cluster" in findings(others[0])
+
+    for n in others:
+        n.stop()
+    since_ms = wall_ms()
+    cl.wait_for(lambda: s.count(stray, "acknowledged", since_ms) > 4, 20, "the stray node to get ahead again")
+    for n in others:
+        s.start(n)
+    cl.wait_for(lambda: sum(s.count(n, "acknowledged", since_ms) for n in others) > 3, 60, "a restart to end well")
     stray.stop()
     stray.journal.unlink()  # Its blocks are the fork that the operator has caused.
 
@@ -159,7 +200,8 @@ def lose_all_sequencers(s):
     for n in voters:
         s.node_flags[n.index] = ["--raft.initial-members=" + ",".join(f"{v.name}={v.consensus_addr}" for v in voters)]
         s.start(n)
-    cl.wait_for(lambda: all((n.try_status() or {}).get("node_head") and cl.try_resume(n) for n in voters), 40, "a start")
+    cl.wait_for(lambda: all((n.try_status() or {}).get("node_head") and cl.try_resume(n) for n in voters), 40,
+                "the cluster to start")
     replicas.join(s, replica, s.c.wait_sequencer(40))
     s.wait_moving(3)
     s.c.wait_sequencer().ctl("halt", "--yes")

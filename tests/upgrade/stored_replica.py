@@ -60,5 +60,6 @@ def test_opens_whole(clusters):
             for node in c.nodes:
                 if node is replica:
                     node.start(extra=["--paused", "--raft.replica"])
-                cl.wait_for(lambda n=node: knowledge(n) == told, 20, f"{release.name}: {node.name} to know {told}")
+                cl.wait_for(lambda n=node: stored_shadow.has_all_of(knowledge(n), told), 20,
+                            f"{release.name}: {node.name} to know {told}")
                 assert "log tail is lost" not in node.log_text()

@@ -34,6 +34,13 @@ def knowledge(node):
             "members": [[server["id"], server["addr"], server["suffrage"]] for server in status["servers"]]}
 
 
+def has_all_of(known, told):
+    """A later release may add fields to an object, but must keep each field that an earlier one has told."""
+    if isinstance(known, dict) and isinstance(told, dict):
+        return all(key in known and has_all_of(known[key], told[key]) for key in told)
+    return known == told
+
+
 @contextlib.contextmanager
 def shadowing(clusters, programs, ports=()):
     """Yields a trial beside the stand-in for Go, in which each conductor runs its entry of `programs`."""
@@ -82,5 +89,6 @@ def test_opens_whole(clusters):
             assert told["mode"] == mode and [stored.format_of(n) for n in voters] == [6] * 3
             stored.start(*voters)
             for node in voters:
-                cl.wait_for(lambda n=node: knowledge(n) == told, 20, f"{release.name}: {node.name} to know {told}")
+                cl.wait_for(lambda n=node: has_all_of(knowledge(n), told), 20,
+                            f"{release.name}: {node.name} to know {told}")
                 assert "log tail is lost" not in node.log_text()

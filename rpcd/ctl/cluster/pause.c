@@ -1,6 +1,7 @@
 /* conductorctl pause, unpause and resume, for one node or for all. The last two also end a halt by pausing, and resume
  * an ordered halt as well. */
 #include "rpcd/ctl/cluster/cluster.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "shared/base/clock.h"
 #include "shared/base/manual.h"
 
@@ -231,11 +232,20 @@ static bool may_cause_fork(const struct ctl_request *req, const struct conductor
     return true;
 }
 
-/* An operator who names one node may mean only its pause. Scripts are not asked, because they could not answer. */
+/* Asks whether the halt of the whole chain is to end, if that can fork it, or if an operator who names one node may
+ * mean only its pause. Scripts are not asked, because they could not answer. */
 static bool may_end_halt(const struct ctl_request *req, const struct conductor_status *status)
 {
+    static const char OUTSIDE[] = "A SEQUENCER OUTSIDE THIS CLUSTER HAS CONTINUED THE CHAIN. Unless it is stopped for "
+                                  "good, ending the halt can fork the chain.";
+    const bool can_ask = !req->is_yes && isatty(STDIN_FILENO) != 0;
     char halt[CTL_HALT_SIZE], warning[CTL_HALT_SIZE + 160];
-    if (status->halt.kind != HALT_ORDERED || !req->is_node_given || req->is_yes || isatty(STDIN_FILENO) == 0)
+    if (expected_blocks_despite_halt(status)) {
+        if (can_ask)
+            return ctl_confirm(req->command, OUTSIDE, false);
+        fprintf(stderr, "%s\n", OUTSIDE);
+    }
+    if (status->halt.kind != HALT_ORDERED || !req->is_node_given || !can_ask)
         return true;
     ctl_describe_halt(&status->halt, halt, sizeof halt);
     snprintf(warning, sizeof warning,

@@ -26,6 +26,9 @@ bool migrate_check_old_host(const struct conductor_status *own, char ret_why[MIG
     if (own->conductor_enabled != NODE_NO || own->sequencer_active == NODE_DONT_KNOW || !own->node_head.is_known)
         return fail(ret_why, "the op-node of %s is down or starting, or lacks the admin API. See conductorctl doctor",
                     own->node);
+    FOR_EACH_MEMBER (m, own)
+        if (!m->is_self && m->is_sequencing && m->veto == VETO_SINGLE_SEQUENCER)
+            return fail(ret_why, "%s sequences without a conductor. Run this there", m->id);
     if (own->halt.kind == HALT_ORDERED && strcmp(own->halt.reason, MIGRATE_HALT_REASON) != 0)
         return fail(ret_why, "an operator has halted the cluster. To end that, run conductorctl resume");
     return true;
@@ -59,21 +62,36 @@ bool migrate_check_members(const struct conductor_status *leader, const char *ol
         if (strcmp(m->id, old) == 0 || m->readiness == READY_WITNESS || m->readiness == READY_OTHER_CHAIN)
             continue;
         if (!m->is_replica && (!m->is_current || !m->unsafe_head.is_known))
-            return fail(ret_why,
-                        "the first block needs every member's head, and %s reports none. Start its conductor "
-                        "and its op-node, or remove it",
-                        m->id);
+            return fail(ret_why, "the first block needs every member's head, and %s reports none. %s", m->id,
+                        m->is_current && m->readiness == READY_PAUSED
+                            ? "Run conductorctl unpause --all, and check its op-node if it is no witness"
+                            : "Start its conductor and its op-node, or remove it");
         if (m->veto == VETO_SINGLE_SEQUENCER)
             return fail(ret_why,
                         "the op-node of %s may sequence without a conductor, too. Restart it with "
                         "--conductor.enabled and --sequencer.stopped",
                         m->id);
-        if (m->unsafe_head.number > old_head)
-            return fail(ret_why,
-                        "%s has block %" PRIu64 ", but the old sequencer only %" PRIu64 ". Find out who has built it",
-                        m->id, m->unsafe_head.number, old_head);
     }
+    return migrate_check_heads(leader, old, old_head, ret_why);
+}
+
+bool migrate_check_heads(const struct conductor_status *leader, const char *old, uint64_t old_head,
+                         char ret_why[MIGRATE_WHY_SIZE])
+{
+    FOR_EACH_MEMBER (m, leader)
+        if (strcmp(m->id, old) != 0 && m->readiness != READY_OTHER_CHAIN &&
+            !migrate_check_head(m->id, m->unsafe_head.number, old_head, ret_why))
+            return false;
     return true;
+}
+
+bool migrate_check_head(const char *name, uint64_t head, uint64_t old_head, char ret_why[MIGRATE_WHY_SIZE])
+{
+    return head <= old_head ||
+           fail(ret_why,
+                "%s has block %" PRIu64 ", but the old op-node only %" PRIu64 ", so that would replace blocks. "
+                "Let the old op-node sync them, or let the cluster continue with conductorctl resume --all",
+                name, head, old_head);
 }
 
 bool migrate_check_stopped(const struct conductor_status *own, const char *name, char ret_why[MIGRATE_WHY_SIZE])
@@ -83,7 +101,10 @@ bool migrate_check_stopped(const struct conductor_status *own, const char *name,
     if (!own->is_paused)
         return fail(ret_why, "%s is not paused any more", name);
     if (own->sequencer_active == NODE_DONT_KNOW)
-        return fail(ret_why, "the op-node of %s does not answer. Restart it with --sequencer.stopped", name);
+        return fail(
+            ret_why,
+            "the op-node of %s does not answer. Restart it with --sequencer.stopped. If %s is a witness, unpause it",
+            name, name);
     if (own->sequencer_active == NODE_YES || own->wait == WAIT_START)
         return fail(ret_why, "the sequencer of %s has not stopped. Call admin_stopSequencer on its op-node", name);
     return true;

@@ -18,6 +18,10 @@ bool migrate_check_successor(const struct conductor_status *leader, const char *
 /* Checks that no member other than `old` would keep the cluster from committing a block above `old_head`. */
 bool migrate_check_members(const struct conductor_status *leader, const char *old, uint64_t old_head,
                            char ret_why[MIGRATE_WHY_SIZE]);
+/* These check that no other member, or the member `name`, has a block above the old op-node's head. */
+bool migrate_check_heads(const struct conductor_status *leader, const char *old, uint64_t old_head,
+                         char ret_why[MIGRATE_WHY_SIZE]);
+bool migrate_check_head(const char *name, uint64_t head, uint64_t old_head, char ret_why[MIGRATE_WHY_SIZE]);
 /* Checks that the voter `name`, whose own status is `own`, is paused, and neither runs nor is starting a sequencer. */
 bool migrate_check_stopped(const struct conductor_status *own, const char *name, char ret_why[MIGRATE_WHY_SIZE]);
 /* Checks that a leader with a quorum has no block, and no entry in its log that could become one. */

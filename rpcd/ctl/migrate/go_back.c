@@ -11,9 +11,11 @@
 #define STOP_TIMEOUT_MS 15000
 #define LEADER_TIMEOUT_MS 5000
 
+/* A witness has no sequencer to stop, and a pause would hide that it is a witness. */
 static bool is_other_voter(const struct survey *s, unsigned node)
 {
-    return node != s->self && member_find(s->status, s->names[node])->is_voter;
+    const struct member_status *m = member_find(s->status, s->names[node]);
+    return node != s->self && m->is_voter && m->readiness != READY_WITNESS;
 }
 
 static void ask_other_voters(struct survey *s, const char *method)
@@ -84,6 +86,45 @@ static bool is_conclusive(const struct conductor_status *leader, const char *unu
     return leader->consensus_head.is_known || migrate_check_no_block(leader, why);
 }
 
+/* The old op-node may have lost blocks in a crash, and kona-node gossips even those that it fails to commit. The
+ * members' heads are read until the deadline, because a block may still be on its way to either side. */
+static bool has_newest_block(const struct ctl_request *req, struct old_sequencer *old, char ret_why[MIGRATE_WHY_SIZE])
+{
+    ctl_sleep_ms(LIMIT_LAST_GOSSIP_MS);
+    for (const uint64_t end_ms = clock_mono_ms() + CLUSTER_SETTLE_MS;; ctl_sleep_ms(CLUSTER_POLL_MS)) {
+        struct conductor_status *leader = cluster_fetch_status(req);
+        snprintf(ret_why, MIGRATE_WHY_SIZE, "the op-node of %s or its conductor does not answer", old->name);
+        const bool has_block = leader->has_answered && old_sequencer_poll(old) &&
+                               migrate_check_heads(leader, old->name, old->head_number, ret_why);
+        ctl_status_free(leader);
+        if (has_block || clock_mono_ms() >= end_ms)
+            return has_block;
+    }
+}
+
+/* Once their pause ends, only the veto holds the other voters back, so each of them must have received it. */
+static bool has_veto_arrived(const struct ctl_request *req, const char *old)
+{
+    struct survey s;
+    bool has_arrived = false;
+    if (survey_begin(NULL, req, &s) != CTL_OK)
+        return false;
+    for (const uint64_t end_ms = clock_mono_ms() + LEADER_TIMEOUT_MS; !has_arrived && clock_mono_ms() < end_ms;) {
+        ctl_sleep_ms(CLUSTER_POLL_MS);
+        ask_other_voters(&s, "conductor_status");
+        has_arrived = true;
+        for (unsigned i = 0; i < s.count; i++) {
+            struct conductor_status *own = survey_decode_status(&s, i);
+            /* Releases before 0.6.0 show no veto, but heed a report that says that the op-node sequences. */
+            if (is_other_voter(&s, i) && !member_find(own, old)->is_sequencing)
+                has_arrived = false;
+            ctl_status_free(own);
+        }
+    }
+    survey_end(&s);
+    return has_arrived;
+}
+
 static bool start_old_sequencer(struct old_sequencer *old, char ret_why[MIGRATE_WHY_SIZE])
 {
     snprintf(ret_why, MIGRATE_WHY_SIZE, "the op-node of %s has not confirmed the start. See its log", old->name);
@@ -107,7 +148,7 @@ bool migrate_go_back(const struct ctl_request *req, struct old_sequencer *old)
 {
     char why[MIGRATE_WHY_SIZE];
     const bool was_running = old_sequencer_poll(old) && old->is_running;
-    const bool are_stopped = was_running || stop_other_voters(req, why);
+    const bool are_stopped = was_running || (stop_other_voters(req, why) && has_newest_block(req, old, why));
     struct conductor_status *leader = cluster_wait(req, is_conclusive, NULL, LEADER_TIMEOUT_MS);
     const bool may_start = (are_stopped || leader->consensus_head.is_known) && migrate_check_no_block(leader, why);
     const bool is_running = may_start && start_old_sequencer(old, why);
@@ -124,5 +165,12 @@ bool migrate_go_back(const struct ctl_request *req, struct old_sequencer *old)
     if (is_running)
         printf("unless you try again now, remove --sequencer.stopped from its unit, or a restart stalls the chain\n");
     ctl_status_free(leader);
-    return is_running;
+    if (!is_running || was_running || has_veto_arrived(req, old->name))
+        return is_running;
+    (void)fflush(stdout);
+    fprintf(stderr,
+            "conductorctl: not every voter has heard that %s sequences. Keep them paused, and do not restart them, "
+            "until conductorctl status shows that on each\n",
+            old->name);
+    return false;
 }

@@ -3,7 +3,8 @@
  *
  * 1. Pause every other voter, so that none starts a sequencer.
  * 2. Hear from each of them that its sequencer is stopped, so that none is about to commit.
- * 3. Only then learn from a leader with a quorum that the cluster has no block.
+ * 3. Check that no member has a block that the old op-node lacks.
+ * 4. Only then learn from a leader with a quorum that the cluster has no block.
  *
  * If an answer is missing, nothing is started. Once the old sequencer runs, its conductor's veto holds the others back,
  * even if a restart ends their pause. */
@@ -12,7 +13,8 @@
 
 #include "rpcd/ctl/migrate/old_sequencer.h"
 
-/* Returns whether the old sequencer runs. Either way, it prints the state and the operator's next step. */
+/* Returns whether the old sequencer runs, and the other voters know that. Either way, it prints the state and the
+ * operator's next step. */
 bool migrate_go_back(const struct ctl_request *req, struct old_sequencer *old);
 
 #endif

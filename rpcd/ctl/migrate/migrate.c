@@ -309,6 +309,10 @@ int ctl_migrate(const struct ctl_request *req)
         fprintf(stderr, "conductorctl: migrate --abort takes no NAME\n");
         return CTL_USAGE;
     }
+    if (m.timeout_ms == 0) {
+        fprintf(stderr, "conductorctl: migrate needs a --timeout of at least 1\n");
+        return CTL_USAGE;
+    }
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &own);
     if (code != CTL_OK) {
         (void)refuse("the conductor on the old sequencer's host must be running. Nothing was changed");

@@ -1,12 +1,14 @@
 #include "rpcd/ctl/migrate/old_sequencer.h"
 
 #include "rpcd/ctl/cluster/cluster.h"
+#include "shared/base/clock.h"
 #include "shared/base/redact.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define COMMAND_TIMEOUT_MS 10000L
+#define AGREEMENT_TIMEOUT_MS 5000
 
 static void read_node_rpc(const struct ctl_request *req, char ret[CTL_RPC_SIZE])
 {
@@ -35,6 +37,23 @@ static bool lacks_conductor(const struct old_sequencer *old)
     return is_disabled;
 }
 
+/* The address may also lead to a stopped op-node of the same chain, whose start would add a second sequencer. The
+ * conductor's view of its own op-node lags by up to a health check. */
+static bool agrees_with_conductor(const struct ctl_request *req, struct old_sequencer *old)
+{
+    for (const uint64_t end_ms = clock_mono_ms() + AGREEMENT_TIMEOUT_MS; clock_mono_ms() < end_ms;) {
+        struct conductor_status *own = NULL;
+        (void)ctl_call_status(NULL, req->rpc, CALL_TIMEOUT_SHORT_MS, &own);
+        const bool agrees = old_sequencer_poll(old) && old_sequencer_has_block(old, &own->node_head) &&
+                            own->sequencer_active == (old->is_running ? NODE_YES : NODE_NO);
+        ctl_status_free(own);
+        if (agrees)
+            return true;
+        ctl_sleep_ms(CLUSTER_POLL_MS / 2);
+    }
+    return false;
+}
+
 bool old_sequencer_open(const struct ctl_request *req, const struct conductor_status *own, struct old_sequencer *ret)
 {
     memset(ret, 0, sizeof *ret);
@@ -43,13 +62,12 @@ bool old_sequencer_open(const struct ctl_request *req, const struct conductor_st
         snprintf(ret->rpc, sizeof ret->rpc, "%s", req->node_rpc);
     else
         read_node_rpc(req, ret->rpc);
-    if (lacks_conductor(ret) && old_sequencer_poll(ret))
+    if (lacks_conductor(ret) && agrees_with_conductor(req, ret))
         return true;
-    fprintf(
-        stderr,
-        "conductorctl: refused: no op-node without a conductor answers at '%s'. Run this on the host of %s, or give "
-        "the HTTP URL of its op-node with --node-rpc\n",
-        REDACTED(SECRET_IN_URL, ret->rpc), ret->name);
+    fprintf(stderr,
+            "conductorctl: refused: the op-node of %s does not answer at '%s', or another one does. Run this on its "
+            "host, or give its HTTP URL with --node-rpc\n",
+            ret->name, REDACTED(SECRET_IN_URL, ret->rpc));
     return false;
 }
 

@@ -412,7 +412,7 @@ static void a_status_report_carries_the_incident_report(void **state)
 static void a_status_report_carries_the_split_brain_report(void **state)
 {
     struct frame_out out = {.payload_len = 0};
-    struct frame_report sent = {.valid = true, .report.split_brain = {VETO_OTHER_CLUSTER, {7, 8, "b"}}}, got;
+    struct frame_report sent = {.valid = true, .report.split_brain = {VETO_OTHER_CLUSTER, {7, 8, 1, "b"}}}, got;
     (void)state;
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);

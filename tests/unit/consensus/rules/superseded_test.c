@@ -7,7 +7,7 @@
 
 static void hear(struct other_clusters *c, uint64_t id, uint64_t height, bool is_first_hand, uint64_t now_ms)
 {
-    superseded_note(c, &(struct other_cluster_report){id, height, "b"}, is_first_hand, now_ms);
+    superseded_note(c, &(struct other_cluster_report){id, height, 0, "b"}, is_first_hand, now_ms);
 }
 
 static void a_head_is_fresh_for_three_block_times(void **state)
@@ -64,6 +64,24 @@ static void a_dismissed_cluster_stays_dismissed_but_hides_no_other(void **state)
     assert_int_equal(superseded_find_to_report(&c, OWN_HEIGHT, MINUTE_MS)->id, 2);
 }
 
+static void a_dismissal_is_stored_once_the_other_cluster_has_blocks_of_its_own(void **state)
+{
+    struct other_clusters c = {0}, restarted = {0};
+    uint64_t ids[CLUSTER_SERVERS_MAX];
+    (void)state;
+    superseded_note(&c, &(struct other_cluster_report){1, OWN_HEIGHT - 1, 1, "b"}, true, 1000);
+    superseded_dismiss_all(&c);
+    assert_false(superseded_mark_stored(&c));
+    hear(&c, 1, OWN_HEIGHT, true, 2000);
+    assert_true(superseded_mark_stored(&c));
+    assert_false(superseded_mark_stored(&c));
+    superseded_list_stored(&c, ids);
+    superseded_restore(&restarted, ids);
+    assert_null(superseded_find_to_show(&restarted, OWN_HEIGHT, 1000));
+    hear(&restarted, 1, OWN_HEIGHT + 50, true, 1000);
+    assert_null(superseded_find(&restarted, OWN_HEIGHT));
+}
+
 static void a_members_report_counts_but_is_not_passed_on(void **state)
 {
     struct other_clusters c = {0};
@@ -94,6 +112,7 @@ int main(void)
         cmocka_unit_test(only_a_higher_head_supersedes),
         cmocka_unit_test(evidence_outlasts_silence_and_a_restart_of_the_other_cluster),
         cmocka_unit_test(a_dismissed_cluster_stays_dismissed_but_hides_no_other),
+        cmocka_unit_test(a_dismissal_is_stored_once_the_other_cluster_has_blocks_of_its_own),
         cmocka_unit_test(a_members_report_counts_but_is_not_passed_on),
         cmocka_unit_test(a_full_table_forgets_the_cluster_that_was_silent_longest),
     };
