@@ -27,12 +27,15 @@ class Switch(Procedure):
 
     @step
     def install_others(self):
-        """The installer asks the first host to add the new one."""
+        """The installer asks the first host to add the new one. A new conductor watches for foreign blocks for 4 s
+        before it starts a sequencer. That would hide a defect here, but is long over when an operator is done."""
         self.page.require(2, "Install the other hosts")
         for host in self.hosts[1:]:
             host.start_conductor()
             self.main.run("conductorctl add-voter NAME ADDRESS", NAME=host.name, ADDRESS=host.node.consensus_addr)
         self.s.wait_ready(*(host.node for host in self.hosts[1:]), timeout=60)
+        top = self.main.head()
+        cl.wait_for(lambda: self.main.head() >= top + 6, 30, "the chain to continue")
 
     @step
     def edit_unit(self):
