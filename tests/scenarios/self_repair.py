@@ -161,7 +161,8 @@ def the_list_has_a_wrong_name(s):
 @scenario(form=False, flags=ACTIVE)
 def old_disks_of_another_cluster(s):
     """A chain gets a new cluster, which --raft.start-active does not start. Then two nodes start with their disks of the
-    old cluster. They are the majority and go on. The third keeps its log, and joins them when an operator has emptied it."""
+    old cluster. They are the majority, but the third has newer blocks, so they go on only after a confirmed resume. The
+    third keeps its log, and joins them when an operator has emptied it."""
     s.c.sim_extra.append("--sim=safe_after_blocks=10000")
     begin(s)
     s.stop_on_one_head()
@@ -179,8 +180,11 @@ def old_disks_of_another_cluster(s):
         empty_disk(n)
         (n.dir / "old").rename(n.raft_dir)
     start(s, *s.c.nodes)
-    cl.wait_for(lambda: (x := two[0].try_status()) and x["halt"] and x["leader"]["id"], 30, "the halt on the old disks")
+    cl.wait_for(lambda: (x := two[0].try_status()) and x["halt"] and x["leader"]["id"] and x["other_cluster"], 30,
+                "the halt on the old disks, and contact with the third")
     two[0].call("conductor_resume")
+    cl.wait_for(lambda: all((n.status()["halt"] or {}).get("cause") == "superseded" for n in two), 30, "the second halt")
+    two[0].ctl("resume", "--yes")
     s.wait_moving(5, 60)
     wait_outside(third, "It keeps its log")
     assert "move its storage directory away" in third.ctl("doctor", code=4)
