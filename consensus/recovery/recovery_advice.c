@@ -206,13 +206,13 @@ static void advise_in_stall(const struct recovery_input *in, struct stall_watch 
 
 void recovery_advise(const struct recovery_input *in, struct stall_watch *w, struct recovery_advice *a)
 {
-    const bool is_stalled =
-        block_index_head(in->head_input->block_index) != NULL && in->now_ms >= in->head_changed_ms + LIMIT_EVIDENCE_MS;
+    const bool has_head = block_index_head(in->head_input->block_index) != NULL;
+    const bool is_stalled = has_head && in->now_ms >= in->head_changed_ms + LIMIT_EVIDENCE_MS;
     memset(a, 0, sizeof *a);
     if (is_stalled)
         watch_derivation(in, w, a);
     else
-        *w = (struct stall_watch){0};
+        *w = (struct stall_watch){.highest = has_head ? find_highest(in->head_input) : (struct block_id){0}};
     if (in->verdict->evidence.kind == EVIDENCE_REFUSED) {
         set_advice(in, w, RECOVERY_REFUSED, in->verdict->head, a);
         a->is_advised = a->cost.from_l1 != NODE_YES && in->are_marks_known;

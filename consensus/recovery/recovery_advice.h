@@ -33,7 +33,9 @@ struct progress_sample {
     uint64_t number, at_ms;
 };
 
-/* The observations of the current stall. All fields are zero while blocks are being committed. */
+/* The observations of the current stall. Before a stall, only `highest` is set, because it selects the retained payload
+ * that this node reports. A member that applies the last block late also sees the stall late, and the leader would
+ * meanwhile advise discarding blocks whose payloads that member has. */
 struct stall_watch {
     struct block_id highest;        /* The highest of the voters' unsafe heads that lie on the committed chain. */
     uint64_t highest_ms, target_l1; /* When `highest` was reached, and the L1 head at that time. */

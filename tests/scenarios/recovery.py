@@ -294,7 +294,7 @@ def a_replaced_block_is_only_locally_safe(s):
           kinds={0: OutsideNode, 1: OutsideNode, 2: WitnessNode})
 def payloads_below_a_lost_file_are_recovered(s):
     """Every member has lost the second retained file, and only the witness has the first. Its blocks return before
-    doctor advises a rewind."""
+    doctor advises a rewind, although the witness misses the last blocks, and sees the stall after the leader."""
     *sequencers, witness = s.c.nodes
     for n in sequencers:
         n.start_op_node("--sequencer.stopped")
@@ -303,19 +303,23 @@ def payloads_below_a_lost_file_are_recovered(s):
     old_state.fill_a_file(s.c)
     s.wait_moving(30)
     cl.wait_for(lambda: all(len(retained_files(n)) >= 2 for n in s.c.nodes), 30, "retained files")
+    witness.stop()
+    s.wait_moving(3)
     heads = [s.el_head(n) for n in sequencers]
+    for n in sequencers:
+        n.stop_op_node()
+    time.sleep(3)  # A snapshot then has the head, so the sequencers see the stall from their start.
     s.c.stop()
     for n in s.c.nodes:
         for file in retained_files(n)[n is witness:2]:
             file.unlink()
-    for n in sequencers:
-        n.stop_op_node()
     for n, head in zip(sequencers, heads):
         n.start_op_node("--sequencer.stopped", f"--lose-blocks={head - 5}")
     for n in s.c.nodes:
         s.start(n)
     wait_state(s, "lost")
     assert s.chain_head() >= 40, s.chain_head()
+    assert not any("No conductor retains block 6." in n.log_text() for n in s.c.nodes)
     steady_leader(s).ctl("adopt-head", "majority", "--yes")
     witness.ctl("resume")
     wait_acknowledged(s, timeout=60)

@@ -76,6 +76,14 @@ static void a_stall_is_no_proof_of_loss(void **state)
     assert_int_equal(after(60000), RECOVERY_CATCHING_UP);
 }
 
+static void the_highest_head_is_known_before_a_stall(void **state)
+{
+    (void)state;
+    members.of[1].head = make_block(107, 1);
+    assert_int_equal(after(1), RECOVERY_NONE);
+    assert_block(watch.highest, make_block(107, 1));
+}
+
 static void progress_on_l1_gives_an_estimate(void **state)
 {
     (void)state;
@@ -314,6 +322,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(a_stall_is_no_proof_of_loss),
+        T(the_highest_head_is_known_before_a_stall),
         T(progress_on_l1_gives_an_estimate),
         T(an_l1_node_that_catches_up_itself_proves_nothing),
         T(derivation_may_trail_a_fast_l1_by_more_blocks),
