@@ -12,6 +12,7 @@
 #include "consensus/peers/peers.h"
 #include "consensus/raft/driver.h"
 #include "consensus/state/state_machine.h"
+#include "shared/base/min_max.h"
 #include "shared/config/worker_config.h"
 #include "shared/ipc/chan.h"
 
@@ -67,6 +68,12 @@ const struct membership *core_membership(const struct core *core);
 /* Whether this server's cluster has a block or a second member. Until then, the server does not announce its cluster ID
  * to peers. A server that was started with --raft.bootstrap by mistake can thus still be added to the real cluster. */
 bool core_cluster_is_established(const struct core *core);
+/* Whether this node has applied the log with which it started. */
+static inline bool core_has_applied_stored_log(const struct core *core)
+{
+    const struct driver_view view = core_view(core);
+    return view.applied_index >= min_u64(core->startup_last_index, view.last_index);
+}
 /* These return the number of the consensus head plus 1, or 0 if there is none, and the chain. A node applies nothing
  * after a restart until it has a leader, so until then they answer from the recovered log. */
 uint64_t core_known_height(const struct core *core);

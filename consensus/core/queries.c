@@ -22,24 +22,18 @@ bool core_cluster_is_established(const struct core *core)
     return core_membership(core)->count > 1 || state_head(core->state) != NULL;
 }
 
-static bool has_applied_recovered_log(const struct core *core)
-{
-    const struct driver_view view = core_view(core);
-    return view.applied_index >= min_u64(core->startup_last_index, view.last_index);
-}
-
 uint64_t core_known_height(const struct core *core)
 {
     const struct block_id *head = state_head(core->state);
     const uint64_t applied_height = head != NULL ? head->number + 1 : 0;
     /* The last block of the log may never have been committed, but the one before it was. */
-    return has_applied_recovered_log(core) ? applied_height : max_u64(applied_height, core->startup_head.number);
+    return core_has_applied_stored_log(core) ? applied_height : max_u64(applied_height, core->startup_head.number);
 }
 
 const struct chain_id *core_known_chain(const struct core *core)
 {
     const struct chain_id *applied = block_index_chain_id(state_block_index(core->state));
-    return chain_id_is_known(applied) || has_applied_recovered_log(core) ? applied : &core->startup_chain;
+    return chain_id_is_known(applied) || core_has_applied_stored_log(core) ? applied : &core->startup_chain;
 }
 
 /* Returns the lowest feature level that any member has announced. An initial member that has never started has

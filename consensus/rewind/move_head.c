@@ -105,14 +105,6 @@ void move_head_on_status_report(struct rewind *rewind, const struct msg_status_r
     rewind->op_node_highest_number = max_u64(rewind->op_node_highest_number, report->unsafe_head.number);
 }
 
-/* Whether this node has applied the log with which it started. Until then, its block index is that of its snapshot. If
- * a later entry replaced blocks, an op-node on the replacements seems to be on discarded blocks, and would be reset. */
-static bool has_applied_stored_log(const struct core *core)
-{
-    const struct driver_view view = core_view(core);
-    return view.applied_index >= min_u64(core->startup_last_index, view.last_index);
-}
-
 void move_head_assess(struct core *core, struct rewind *rewind, const struct leader_view *v, uint64_t now_ms)
 {
     struct head_input c = {.block_index = v->chain.block_index,
@@ -148,7 +140,9 @@ void move_head_assess(struct core *core, struct rewind *rewind, const struct lea
     rewind->head_position = position;
     if (position == POSITION_ON_DISCARDED)
         rewind->discarded_head = self->head;
-    rewind->assessed_head = has_applied_stored_log(core) ? rewind->op_node_head : (struct block_id){0};
+    /* After a restart, the block index is at first that of the snapshot. If a later entry replaced blocks, an op-node
+     * on the replacements seems to be on discarded blocks, and would be reset. */
+    rewind->assessed_head = core_has_applied_stored_log(core) ? rewind->op_node_head : (struct block_id){0};
     rewind->chain = v->members.chain;
     advice_update(core, rewind, &c, now_ms);
 }
