@@ -77,7 +77,7 @@ endforeach()
 # All that the Python tests run. tests/mutants builds this instead of the unit tests.
 add_custom_target(programs DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
                   op-conductor-relay conductorctl op-node-sim print-env-file older-kernel captured-consensus
-                  captured-healthd captured-rpcd captured-relay)
+                  captured-healthd captured-rpcd captured-relay set-socket-option)
 if(BUILD_TESTING)
   add_custom_target(simulators) # what the seeded simulator campaigns need
   foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd

@@ -4,6 +4,8 @@
 #include "shared/sandbox/sandbox_internal.h"
 
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <sys/ioctl.h>
@@ -95,10 +97,15 @@ static int allow_internet(scmp_filter_ctx filter, bool has_datagrams)
 
 /* Allows setsockopt for every option except SO_LINGER. With that option, a compromised worker could pass the supervisor
  * a socket whose close() blocks indefinitely. The filter allows an option number that differs from SO_LINGER in any of
- * its low eight bits, which takes one rule per bit. */
+ * its low eight bits, which takes one rule per bit. TCP_CONGESTION has the same number at another level, so it needs a
+ * rule of its own. No rule looks at the upper half of an argument, because the kernel ignores it. */
 static int allow_socket_options(scmp_filter_ctx filter)
 {
-    int rc = 0;
+    const struct scmp_arg_cmp congestion[] = {
+        {.arg = 1, .op = SCMP_CMP_MASKED_EQ, .datum_a = UINT32_MAX, .datum_b = IPPROTO_TCP},
+        {.arg = 2, .op = SCMP_CMP_MASKED_EQ, .datum_a = UINT32_MAX, .datum_b = TCP_CONGESTION},
+    };
+    int rc = seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, CALL(setsockopt), 2, congestion);
     for (uint64_t bit = 1; rc == 0 && bit <= UINT8_MAX; bit <<= 1)
         rc = allow_checked(filter, &(struct checked_call){CALL(setsockopt), 2, bit, (SO_LINGER & bit) ^ bit});
     return rc;

@@ -7,3 +7,7 @@ foreach(worker consensus healthd rpcd relay)
   set_target_properties(captured-${worker} PROPERTIES OUTPUT_NAME op-conductor-${worker}
                         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/captured)
 endforeach()
+
+add_executable(set-socket-option set_socket_option.c)
+target_link_libraries(set-socket-option PRIVATE oc_sandbox)
+set_target_properties(set-socket-option PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
