@@ -74,6 +74,8 @@ endif()
 foreach(dir bench installer sandbox systems)
   add_subdirectory(${dir})
 endforeach()
+add_executable(delay-line chaos/delay_line.c)
+set_target_properties(delay-line PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 # All that the Python tests run. tests/mutants builds this instead of the unit tests.
 add_custom_target(programs DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
                   op-conductor-relay conductorctl op-node-sim print-env-file older-kernel captured-consensus

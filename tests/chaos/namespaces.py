@@ -1,5 +1,6 @@
 """Network links like links.py, but real ones: every node has a network namespace of its own, a bridge joins them, and
 the kernel drops packets (nftables). Needs root."""
+import contextlib
 import ctypes
 import os
 import shutil
@@ -23,8 +24,31 @@ def available():
     return f"{', '.join(missing)} not found" if missing else None
 
 
+def hold_namespace():
+    """Returns a process in a new network namespace. It exits when its input closes, so it cannot outlive the test."""
+    holder = subprocess.Popen(["unshare", "--net", "cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    holder.stdin.write(b"\n")
+    holder.stdin.flush()
+    # Until cat has answered, the process may still be in our own namespace.
+    if not holder.stdout.readline():
+        raise RuntimeError(f"unshare --net failed with exit code {holder.wait(5)}")
+    return holder
+
+
+def end_by_input(process):
+    """Ends a process that exits when its input closes."""
+    with contextlib.suppress(BrokenPipeError):
+        process.stdin.close()
+    process.stdout.close()
+    try:
+        process.wait(5)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.wait()
+
+
 class NamespaceLinks(links.Links):
-    """For a cluster that is not started yet. Only the proxy can delay data or limit its rate."""
+    """For a cluster that is not started yet. To delay packets or limit their rate, use wan.py."""
 
     def __init__(self, cluster):
         super().__init__(cluster)
@@ -41,11 +65,7 @@ class NamespaceLinks(links.Links):
             self.add(n)
 
     def add(self, node):
-        # It ends with its standard input, so with us.
-        holder = subprocess.Popen(["unshare", "--net", "cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        holder.stdin.write(b"\n")
-        holder.stdin.flush()
-        holder.stdout.readline()  # it is in its namespace now
+        holder = hold_namespace()
         self.holders[node.name] = holder
         node.enter = ["nsenter", f"--net=/proc/{holder.pid}/ns/net", "--"]
         node.host = f"10.99.0.{node.index + 1}"
@@ -80,6 +100,4 @@ class NamespaceLinks(links.Links):
 
     def close(self):
         for holder in self.holders.values():
-            holder.stdin.close()
-            holder.stdout.close()
-            holder.wait(5)
+            end_by_input(holder)
