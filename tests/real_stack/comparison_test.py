@@ -82,8 +82,8 @@ class Limits(unittest.TestCase):
     def test_each_limit_at_its_boundary(self):
         unpublished = {"findings": ["blocks_not_published"]}
         cases = [  # run, kind, the baseline, a passing record, and changes that each make it fail
-            ("sequence", "hang_node", {"stall": 12}, {"stall": 3, "changes": [(11, 1)]},
-             [{"stall": 4}, {"reorged": 1}, {"recovered": False}, {"changes": [(11, 1), (12, 2)]},
+            ("sequence", "hang_node", {"stall": 2.5}, {"stall": 3, "changes": [(11, 1)]},
+             [{"stall": 3.1}, {"reorged": 1}, {"recovered": False}, {"changes": [(11, 1), (12, 2)]},
               at_role(reorged=1), {"stall": 4, **at_role()}]),
             ("sequence", "transfer", {"stall": 1}, {"stall": 4}, [{"stall": 5}, {"refusal": "not ready"}]),
             ("sequence", "slow_l1", {"stall": 5}, {"stall": 8}, [{"stall": 9}]),
@@ -108,19 +108,40 @@ class Limits(unittest.TestCase):
                              for side in RUNS[name].sides}
                     self.assertEqual(report.evaluate(RUNS[name], sides)[1], not change)
 
+    def test_each_kind_of_single_node_fault_is_judged_by_its_mean_against_tuned_go(self):
+        def side(slow_stalls, hang_stall):
+            records = [*(record("slow_engine", stall) for stall in slow_stalls), record("hang_node", hang_stall)]
+            return saved(*records, planned=len(records))
+
+        for holds, stalls in (True, (4, 4, 5.5)), (False, (4, 4, 6)):
+            sides = {"ours": side(stalls, 1), "go": side((9, 9, 9), 20), "go_tuned": side((3, 4, 5), 20)}
+            lines, passed = report.evaluate(RUNS["sequence"], sides)
+            self.assertEqual(passed, holds, lines)
+
+    def test_a_shared_fault_is_judged_against_go_with_its_defaults(self):
+        stalls = {"ours": 8, "go": 5, "go_tuned": 1}
+        sides = {side: saved(record("slow_l1", stall)) for side, stall in stalls.items()}
+        self.assertTrue(report.evaluate(RUNS["sequence"], sides)[1])
+
+    def test_the_default_sequence_has_three_faults_of_each_kind(self):
+        run = RUNS["sequence"]
+        self.assertEqual(sorted(step.kind for step in run.steps(1)), sorted(3 * run.kinds))
+
     def test_only_complete_and_comparable_results_pass(self):
         one = record("hang_node")
-        for holds, sides in [(True, {"ours": saved(one), "go": saved(one, one, planned=2)}),
+        whole = {"ours": saved(one), "go": saved(one), "go_tuned": saved(one)}
+        for holds, sides in [(True, whole),
+                             (True, whole | {"go": saved(one, one, planned=2)}),
                              (True, {"go": saved(one)}),
-                             (True, {"ours": saved(one, unsafe_interval=3), "go": saved(one, unsafe_interval=5)}),
+                             (True, whole | {"go": saved(one, unsafe_interval=5)}),
                              (False, {"ours": saved(one)}),
+                             (False, {"ours": saved(one), "go": saved(one)}),
                              (False, {"ours": saved(one), "go_tuned": saved(one)}),
-                             (False, {"ours": saved(one, unsafe_interval=3), "go": saved(one),
-                                      "go_tuned": saved(one, unsafe_interval=5)}),
-                             (False, {"ours": saved(one, replica_sync="consensus-layer"), "go": saved(one)}),
-                             (False, {"ours": saved(), "go": saved(one)}),
-                             (False, {"ours": saved(one, one, planned=2), "go": saved(one)}),
-                             (False, {"ours": saved(one), "go": saved(one, seconds=30)})]:
+                             (False, whole | {"go_tuned": saved(one, unsafe_interval=5)}),
+                             (False, whole | {"ours": saved(one, replica_sync="consensus-layer")}),
+                             (False, whole | {"ours": saved()}),
+                             (False, whole | {"ours": saved(one, one, planned=2)}),
+                             (False, whole | {"go": saved(one, seconds=30)})]:
             lines, passed = report.evaluate(RUNS["sequence"], sides)
             self.assertEqual(passed, holds, lines)
 

@@ -6,7 +6,7 @@ from comparison.kinds import KINDS, SINGLE_NODE
 from network import SEQUENCERS
 from watch import longest, pauses
 
-STALL_SHARE = 0.25
+BEYOND_TUNED_GO_MAX_S = 0.5
 THROUGHPUT_SHARE = 0.95
 PUBLISH_MAX_S = 15
 PENDING_MIN = 5
@@ -35,18 +35,19 @@ def common(ours):
         yield record["derived"], f"the late batch of {record['backlog']} blocks is derived"
 
 
-def sequence(block_time, ours, go):
-    mine, theirs = figures.of_kinds(ours, *SINGLE_NODE), figures.of_kinds(go, *SINGLE_NODE)
-    if mine:
-        yield at_most("stall per single-node fault (s)", figures.mean_stall(mine, block_time),
-                      STALL_SHARE * figures.mean_stall(theirs, block_time))
+def sequence(block_time, ours, go, go_tuned):
+    """Each kind is judged by itself, so that a fault that Go does not handle cannot hide a loss in another kind."""
     for kind in KINDS:
-        mine, theirs = figures.of_kinds(ours, kind), figures.of_kinds(go, kind)
-        if mine:
-            yield at_most(f"{kind}: stall per fault (s)", figures.mean_stall(mine, block_time),
-                          figures.mean_stall(theirs, block_time) + failover_cost_s(block_time))
-            yield at_most(f"{kind}: leader changes", figures.leader_changes(mine),
-                          figures.leader_changes(theirs) + len(mine))
+        mine, default, tuned = (figures.of_kinds(side, kind) for side in (ours, go, go_tuned))
+        if not mine:
+            continue
+        if kind in SINGLE_NODE:
+            limit_s = figures.mean_stall(tuned, block_time) + BEYOND_TUNED_GO_MAX_S
+        else:
+            limit_s = figures.mean_stall(default, block_time) + failover_cost_s(block_time)
+        yield at_most(f"{kind}: mean stall of {len(mine)} (s)", figures.mean_stall(mine, block_time), limit_s)
+        yield at_most(f"{kind}: leader changes", figures.leader_changes(mine),
+                      figures.leader_changes(default) + len(mine))
 
 
 def crashes(block_time, ours):

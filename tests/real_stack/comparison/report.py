@@ -81,11 +81,10 @@ def evaluate(run, saved):
     checks = [(count == planned, f"faults played on every side: {count} of {planned}")]
     if "ours" in saved:
         checks += limits.common(records["ours"])
-        judged = [name for name in run.sides if name not in run.unjudged]
         # A baseline may be recorded alone, but our side must not pass without a comparison.
-        if missing := [name for name in judged if name not in saved]:
+        if missing := [name for name in run.sides if name not in saved]:
             checks += [(False, f"no results to compare with: run --side {name}") for name in missing]
         elif count:
-            checks += run.limits(block_time, **{name: records[name] for name in judged})
+            checks += run.limits(block_time, **records)
     lines += [f"* {'ok' if holds else '**FAILED**'}: {text}" for holds, text in checks]
     return lines, all(holds for holds, _ in checks)

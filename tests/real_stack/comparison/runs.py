@@ -18,6 +18,9 @@ TUNED_INTERVAL_BLOCKS = 3  # the guide recommends two to three
 GO_FLAGS = "--raft.round-robin-leader-transfer"
 TUNED_TIMERS = "--raft.heartbeat-timeout=300ms --raft.lease-timeout=300ms"
 GO_SIDES = {"go": GO_FLAGS, "go_tuned": f"{GO_FLAGS} {TUNED_TIMERS}"}
+# No conductor can publish a block without a signer, so all_signers would compare nothing.
+SEQUENCE_KINDS = [kind for kind in KINDS if kind != "all_signers"]
+SEQUENCE_FAULTS = 3 * len(SEQUENCE_KINDS)  # The budget applies to the mean of three faults of each kind.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,7 +45,6 @@ class Run:
     step: dict = dataclasses.field(default_factory=dict)
     stack: dict = dataclasses.field(default_factory=dict)
     tuned: tuple = ()  # the sides with the shorter unsafe interval
-    unjudged: tuple = ()  # the sides that no limit depends on
 
     def steps(self, seed, **overrides):
         """Shuffled rounds of all kinds. With the same seed, a shorter sequence is a prefix of a longer one."""
@@ -77,11 +79,10 @@ def each_once(prefix, check):
 
 
 RUNS = {
-    # No conductor can publish a block without a signer, so all_signers would compare nothing.
     "sequence": Run("Transfers, crashes, hangs, gray failures and shared slowdowns occur in a seeded order.",
-                    [kind for kind in KINDS if kind != "all_signers"], limits.sequence, ("ours", "go", "go_tuned"),
-                    faults=50, stack=DEFAULT_REPLICA | {"more_replicas": "role_alone"}, tuned=("ours", "go_tuned"),
-                    unjudged=("go_tuned",)),
+                    SEQUENCE_KINDS, limits.sequence, ("ours", "go", "go_tuned"),
+                    faults=SEQUENCE_FAULTS, stack=DEFAULT_REPLICA | {"more_replicas": "role_alone"},
+                    tuned=("ours", "go_tuned")),
     "crashes": each_once("crash", limits.crashes),
     "hangs": each_once("hang", limits.hangs),
     "heavy": Run("Every tenth block takes 3 s longer.", ["heavy_blocks"], limits.heavy, ("ours", "go"),
