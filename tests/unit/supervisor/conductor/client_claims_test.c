@@ -37,7 +37,8 @@ static void a_leader_with_timely_commits_stays_and_is_healthy(void **state)
 static void a_leader_whose_commits_fall_behind_is_still_slow(void **state)
 {
     (void)state;
-    commit_unseen(40, 1500);
+    for (unsigned i = 0; i < 40 && !is_transferring(); i++)
+        commit_unseen(1, 1500);
     assert_int_equal(f->record.incident.transfer.reason, LEADER_SLOW);
 }
 

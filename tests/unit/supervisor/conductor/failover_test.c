@@ -211,19 +211,49 @@ static void an_indirect_transfer_steps_down_if_the_target_does_not_take_over(voi
     assert_true(stop_for_transfer().body.transfer.steps_down);
 }
 
-static void three_slow_blocks_in_a_row_move_a_stale_leader(void **state)
+/* The head is stale, and a recent slow block has extended the progress deadline. Returns in the second slow block in a
+ * row, just before it has taken two block times. */
+static void begin_second_slow_block(void)
+{
+    report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 4000, .slow_number = 13};
+    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    f->more.unsafe_timestamp -= 30;
+    fake_publish(f);
+    for (unsigned i = 0; i < 3; i++) { /* Single slow blocks cause no transfer. */
+        build_blocks(1, 2500);
+        build_blocks(4, 250);
+    }
+    build_blocks(1, 2500);
+    stay(1750, f->consensus.head.number, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+}
+
+static void a_stale_leader_abandons_its_second_slow_block_in_a_row(void **state)
+{
+    (void)state;
+    begin_second_slow_block();
+    stay(500, f->consensus.head.number, NODE_YES);
+    fake_expect_none(f, MSG_LAST_BLOCK);
+    (void)stop_for_transfer();
+    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
+}
+
+static void a_slow_leader_finishes_a_block_that_has_flashblocks(void **state)
+{
+    (void)state;
+    f->opts.boost_enabled = true;
+    begin_second_slow_block();
+    stay(500, f->consensus.head.number, NODE_YES);
+    end_block();
+}
+
+static void slow_blocks_in_a_row_are_tolerated_while_the_head_is_not_stale(void **state)
 {
     (void)state;
     report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 4000, .slow_number = 13};
-    f->more.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     fake_publish(f);
-    for (unsigned i = 0; i < 3; i++) { /* a heavy block is slow to build, and then slow to import */
-        build_blocks(2, 2500);
-        build_blocks(4, 250);
-    }
-    assert_int_equal(f->sent_count, 0);
     build_blocks(3, 2500);
-    end_block();
+    assert_int_equal(f->sent_count, 0);
 }
 
 static void an_operator_replaces_a_transfer_that_waits_for_a_block(void **state)
@@ -324,7 +354,9 @@ int main(void)
         TB(a_suspected_leader_finishes_a_block_that_has_flashblocks),
         TB(a_broken_leader_transfers_to_the_witness_that_reaches_a_sequencer),
         TB(an_indirect_transfer_steps_down_if_the_target_does_not_take_over),
-        TB(three_slow_blocks_in_a_row_move_a_stale_leader),
+        TB(a_stale_leader_abandons_its_second_slow_block_in_a_row),
+        TB(a_slow_leader_finishes_a_block_that_has_flashblocks),
+        TB(slow_blocks_in_a_row_are_tolerated_while_the_head_is_not_stale),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_degraded_leader_that_returns_stays_for_five_minutes),
         TB(unless_it_has_another_fault),

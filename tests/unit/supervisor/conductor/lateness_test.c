@@ -284,8 +284,8 @@ static void test_a_leader_that_catches_up_stays_and_one_that_falls_behind_goes(v
     expect_staying(WAIT_NONE);
     build_blocks(10, 1100);
     expect_staying(WAIT_NONE);
-    build_blocks(3, 1100);
-    end_block();
+    build_blocks(2, 1100);
+    (void)stop_for_transfer();
 }
 
 static void test_a_flapping_fault_hides_no_lasting_one(void **state)
