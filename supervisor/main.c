@@ -36,6 +36,8 @@ static int run(struct options *opts, const struct config_file *config, const str
     case OPTIONS_RUN:
         options_log_warnings(opts);
         options_log_mistakes(opts, "");
+        /* The guardian is a fork that runs the same pages, so it needs no lock of its own. */
+        memory_lock_code();
         return runtime_run(opts, config, out);
     default:
         options_log_mistakes(opts, report->error);

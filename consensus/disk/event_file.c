@@ -4,6 +4,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/io_priority.h"
 #include "shared/base/log.h"
 #include "shared/config/worker_config.h"
 #include "shared/events/event_ring.h"
@@ -150,6 +151,7 @@ static void *run(void *ctx)
 {
     struct event_file *f = ctx;
     bool last;
+    io_priority_reset(); /* No commit waits for the event file. */
     do {
         last = f->stopping; /* Read the flag first, so that the events are copied once more after a stop request. */
         if (f->fd < 0 && (last || clock_mono_ms() >= f->retry_ms))

@@ -3,6 +3,8 @@
  * would treat EPERM as fatal. */
 #include "shared/sandbox/sandbox_internal.h"
 
+#include "shared/base/io_priority.h"
+
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -111,6 +113,17 @@ static int allow_socket_options(scmp_filter_ctx filter)
     return rc;
 }
 
+/* Allows a thread to give up its own I/O priority, but not to raise it or to change that of another process. */
+static int allow_io_priority_reset(scmp_filter_ctx filter)
+{
+    const struct scmp_arg_cmp checks[] = {
+        {.arg = 0, .op = SCMP_CMP_MASKED_EQ, .datum_a = UINT32_MAX, .datum_b = IO_PRIORITY_OF_THREAD},
+        {.arg = 1, .op = SCMP_CMP_MASKED_EQ, .datum_a = UINT32_MAX, .datum_b = 0},
+        {.arg = 2, .op = SCMP_CMP_MASKED_EQ, .datum_a = UINT32_MAX, .datum_b = IO_PRIORITY_DEFAULT},
+    };
+    return seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, CALL(ioprio_set), 3, checks);
+}
+
 static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits)
 {
     const uint64_t exactly = UINT32_MAX;
@@ -144,6 +157,8 @@ static int add_rules(scmp_filter_ctx filter, const struct sandbox_limits *limits
         rc = allow_calls(filter, to_open_files, sizeof to_open_files / sizeof *to_open_files);
     if (rc == 0 && limits->directory != NULL)
         rc = allow_calls(filter, to_store_files, sizeof to_store_files / sizeof *to_store_files);
+    if (rc == 0 && limits->directory != NULL)
+        rc = allow_io_priority_reset(filter);
     return rc;
 }
 

@@ -1,5 +1,4 @@
-/* Sets how the kernel treats this process's memory: who may read it, and whether the OOM killer prefers this
- * process. */
+/* Sets how the kernel treats this process's memory: who may read it, and which pages may be evicted. */
 #ifndef OC_SHARED_WORKER_MEMORY_POLICY_H
 #define OC_SHARED_WORKER_MEMORY_POLICY_H
 
@@ -7,9 +6,9 @@
  * and no core dump can leak passwords or keys. */
 void memory_forbid_dumps(void);
 
-/* Makes this process the first choice of the OOM killer, because a worker restarts within milliseconds, whereas op-node
- * and the execution client do not. Call this before memory_forbid_dumps, which makes the setting in /proc
- * unwritable. */
-void memory_raise_oom_score(void);
+/* Locks this program and its loaded libraries in memory, as far as RLIMIT_MEMLOCK allows, and silently skips the rest.
+ * The heap, the stacks and later mappings are not locked, and a child process inherits nothing. Call this before
+ * sandbox_enter, which forbids it. */
+void memory_lock_code(void);
 
 #endif

@@ -140,8 +140,7 @@ int worker_open(struct worker *w, enum proc_role role, void *ret_config, size_t 
     start_logging(&common);
     w->descriptor_limit = raise_descriptor_limit();
     crash_install(build_id());
-    if (role != ROLE_CONSENSUS)
-        memory_raise_oom_score();
+    memory_lock_code();
     memory_forbid_dumps();
     /* Use the short process name "oc-ROLE". The kernel truncates names to 15 characters, which would cut most of the
      * role off "op-conductor-ROLE". */

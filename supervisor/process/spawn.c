@@ -2,6 +2,7 @@
 #include "supervisor/process/spawn.h"
 
 #include "shared/base/fd.h"
+#include "shared/base/io_priority.h"
 #include "supervisor/process/pid_fd.h"
 
 #include <dirent.h>
@@ -124,6 +125,8 @@ static _Noreturn void run_child(void *ctx)
         fail_child(status_fd, SPAWN_STEP_FDS);
     if (place_fds(spec, &status_fd) < 0)
         fail_child(status_fd, SPAWN_STEP_FDS);
+    if (spec->has_io_priority) /* This comes before the change of user, which can drop the capability for it. */
+        io_priority_raise();
     if (spec->user != NULL && become_user(spec->user) < 0)
         fail_child(status_fd, SPAWN_STEP_USER);
     /* Fall back to the home directory if the new user may not enter the inherited working directory. */

@@ -21,6 +21,7 @@ struct spawn_spec {
     bool own_group;          /* Create a process group, so that the child's descendants can be killed with it. */
     int death_signal;        /* The signal that the child receives when its parent dies, or 0 for none. */
     bool no_new_privs;       /* Set PR_SET_NO_NEW_PRIVS, so that setuid programs gain no privileges. */
+    bool has_io_priority;    /* Raise the child's I/O priority as far as the supervisor's capabilities allow. */
     const struct user *user; /* The user to run as, or NULL for the supervisor's user. */
     /* An fd of the child's working directory. If 0, the child inherits the supervisor's working directory, or uses the
      * home directory of `user` if that user may not enter it. */

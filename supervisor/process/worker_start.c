@@ -188,6 +188,8 @@ int workers_prepare(struct workers *w, enum proc_role role, uint32_t incarnation
         spec->fd_count = WORKER_FD_CERTIFICATES + 1;
     }
     spec->no_new_privs = true;
+    /* The event loop of consensus writes the term and vote, and its disk thread the log. */
+    spec->has_io_priority = role == ROLE_CONSENSUS;
     /* Consensus inherits the working directory, because the storage path may be relative. */
     spec->directory_fd = role == ROLE_CONSENSUS ? 0 : w->empty_dir_fd;
     spec->user = role_users_of_worker(w->users, role);

@@ -6,6 +6,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/io_priority.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -276,6 +277,7 @@ static uint64_t run_step(struct retention *r)
 void *retention_run(void *retention)
 {
     struct retention *r = retention;
+    io_priority_reset(); /* Scans and reads of old payloads must not compete with the log's writes. */
     pthread_mutex_lock(&r->mutex);
     while (!r->is_stopping) {
         uint64_t sleep_ms = run_step(r);

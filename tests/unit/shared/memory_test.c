@@ -1,4 +1,4 @@
-/* Who can look into the memory of a process, and when the kernel kills it: tried from child processes. */
+/* Checks, from child processes, who can read the memory of a process. */
 #include "testing.h"
 
 #include "shared/worker/memory_policy.h"
@@ -8,7 +8,6 @@
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
@@ -65,26 +64,10 @@ static void memory_is_closed_to_its_own_user(void **state)
     assert_int_equal(run(run_inspected_process, &yes), 0);
 }
 
-static int raise_oom_score(const void *arg)
-{
-    char text[16] = "";
-    (void)arg;
-    memory_raise_oom_score();
-    int fd = open("/proc/self/oom_score_adj", O_RDONLY);
-    return read(fd, text, sizeof text - 1) > 0 ? atoi(text) / 10 : 0;
-}
-
-static void the_oom_score_is_raised(void **state)
-{
-    (void)state;
-    assert_int_equal(run(raise_oom_score, NULL), 100);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(memory_is_closed_to_its_own_user),
-        cmocka_unit_test(the_oom_score_is_raised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -51,15 +51,6 @@ static int child_on_message(void *ctx, struct chan_msg *msg)
     return OC_EPROTO;
 }
 
-static int read_oom_score(void)
-{
-    char text[16] = "";
-    int fd = open("/proc/self/oom_score_adj", O_RDONLY | O_CLOEXEC);
-    ssize_t n = read(fd, text, sizeof text - 1);
-    fd_close(&fd);
-    return n > 0 ? (int)strtol(text, NULL, 10) : -1;
-}
-
 /* Exits with 0 after a whole life, 1 when the parent is gone, or worker_open's code. */
 static int child_main(void)
 {
@@ -81,8 +72,8 @@ static int child_main(void)
     if (!(fcntl(WORKER_FD_CONTROL, F_GETFD) & FD_CLOEXEC) || page_fd(w.page) != WORKER_FD_CONFIG ||
         !(fcntl(WORKER_FD_CONFIG, F_GETFD) & FD_CLOEXEC))
         return 4;
-    /* Nobody looks into it, and it goes before the execution client when memory is out. */
-    if (prctl(PR_GET_DUMPABLE) != 0 || read_oom_score() != 1000)
+    /* No other process may read its memory. */
+    if (prctl(PR_GET_DUMPABLE) != 0)
         return 8;
     page_publish(w.page, body, clock_mono_ns());
     LOG_INFO("ready soon");
