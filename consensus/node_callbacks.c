@@ -267,6 +267,7 @@ static void on_peer_connected(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
     core_mark_dirty(&n->core); /* The peer's hello may have supplied the cluster ID. */
+    driver_set_peer_replica(n->core.driver, id, peers_announced_replica(n->core.peers, id));
     driver_peer_connected(n->core.driver, clock_mono_ms(), id);
 }
 

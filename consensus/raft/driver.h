@@ -191,6 +191,8 @@ void driver_set_campaign_delay(struct driver *d, uint64_t now_ms, enum campaign_
 void driver_set_preferred(struct driver *d, uint64_t id);
 /* Records the write latency (driver_disk_ms) that a member has reported. 0 means unknown. */
 void driver_set_peer_disk(struct driver *d, uint64_t peer_id, uint64_t disk_ms);
+/* Records whether a member runs as a replica. While it has no vote, it is sent only committed entries (send.c). */
+void driver_set_peer_replica(struct driver *d, uint64_t peer_id, bool is_replica);
 /* Records how long the write of the term and vote took. Call it from driver_io.save_term_vote, because the driver has
  * no clock to measure that blocking call. */
 void driver_note_vote_written(struct driver *d, uint64_t took_ms);

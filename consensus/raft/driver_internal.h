@@ -39,7 +39,13 @@ struct driver_peer {
     uint64_t follows_term; /* The term of the peer's last AppendEntries result on this connection, or 0 for none. */
     uint64_t led_term;     /* The last term in which this server has followed the peer, or 0. */
     uint64_t disk_ms;      /* The write latency that the peer has reported, or 0 if it is unknown. */
+    bool is_replica;       /* The peer runs with --raft.replica. */
 
+    /* The entries from `first` to `last`, which libraft has sent in `term` as far as it knows, but which wait for their
+     * commit. There are none if `first` is 0 or above `last`. Only send.c adds entries. */
+    struct {
+        uint64_t term, first, last;
+    } withheld;
     /* The highest entry that was sent to the peer in sent_term, and when it was sent. */
     uint64_t sent_term, sent_index, sent_ms;
     /* The log end that the peer reported when it last rejected an AppendEntries and so caused a resend, and when that
@@ -322,6 +328,8 @@ bool driver_is_unreadable(const struct driver *d, const struct wire_msg *m);
 /* ---- send.c ---- */
 
 void driver_send_messages(struct driver *d, const struct raft_message *messages, unsigned n);
+/* Sends the withheld entries that need not wait any longer. Call it after each step. */
+void driver_send_withheld(struct driver *d);
 /* Resends lost entries to a member that has acknowledged entries up to `match` in this term, but whose log now ends at
  * last_index. Each call sends one batch, unless the previous batch is still in flight. */
 void driver_resend_lost(struct driver *d, struct driver_peer *p, uint64_t last_index, uint64_t match);

@@ -37,6 +37,7 @@ struct driver_peer *driver_forget_connection(struct driver *d, uint64_t peer_id)
 {
     struct driver_peer *p = driver_peer(d, peer_id);
     p->sent_index = 0;
+    p->withheld.first = 0;
     p->rejected_ms = 0;
     p->resent_index = 0;
     p->snapshot_index = 0;
@@ -56,6 +57,11 @@ void driver_peer_connected(struct driver *d, uint64_t now_ms, uint64_t peer_id)
         return;
     (void)driver_forget_connection(d, peer_id);
     driver_cancel_fast_election(d, peer_id);
+}
+
+void driver_set_peer_replica(struct driver *d, uint64_t peer_id, bool is_replica)
+{
+    driver_peer(d, peer_id)->is_replica = is_replica;
 }
 
 uint64_t driver_last_contact_ms(const struct driver *d, uint64_t peer_id)

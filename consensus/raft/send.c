@@ -1,6 +1,11 @@
 /* Sends the messages that libraft produces. libraft supplies only log indexes, so this file attaches the snapshots and
  * the entries, one entry per message. Entries are pipelined (section 10.2.2 of the Raft dissertation), and no entry or
- * snapshot is resent while its first copy may still be in flight. */
+ * snapshot is resent while its first copy may still be in flight.
+ *
+ * A replica without a vote is sent an entry only once that entry is committed. Otherwise its copy would share the
+ * leader's uplink with the voters' copies, and ten replicas would make each commit several times slower. To Raft, this
+ * is only a delay on the way to a member that no quorum includes. */
+#include "consensus/entries/identity.h"
 #include "consensus/raft/driver_internal.h"
 #include "shared/base/invariant.h"
 
@@ -31,16 +36,43 @@ static bool is_snapshot_in_flight(const struct driver *d, const struct driver_pe
            is_recent(d, p->snapshot_ms, p->progress_ms, SNAPSHOT_RESEND_MS);
 }
 
+static bool is_withheld(const struct driver_peer *p, uint64_t term, uint64_t index)
+{
+    return p->withheld.first != 0 && p->withheld.term == term && index >= p->withheld.first &&
+           index <= p->withheld.last;
+}
+
+/* The role comes from the latest configuration, which also decides who counts for a commit. A replica that has been
+ * forced to vote therefore never waits, nor does one that is being promoted. */
+static bool must_await_commit(const struct driver *d, const struct driver_peer *p, uint64_t index)
+{
+    if (!p->is_replica || index <= raft_commit_index(&d->raft))
+        return false;
+    const struct member *m = identity_find_id(&d->latest, p->id);
+    return m != NULL && m->role == MEMBER_NON_VOTER;
+}
+
+/* Withholds the entry if it must wait for its commit, or behind an earlier entry. Returns whether it must. */
+static bool withhold(const struct driver *d, struct driver_peer *p, uint64_t term, uint64_t index)
+{
+    if (!is_withheld(p, term, index - 1)) {
+        p->withheld.term = term;
+        p->withheld.first = must_await_commit(d, p, index) ? index : 0;
+    }
+    p->withheld.last = index;
+    return p->withheld.first != 0;
+}
+
 /* Sends a heartbeat. Heartbeats use a different connection than entries and snapshots, so a heartbeat can overtake the
- * data that its prev_log_index refers to, and the peer would reject it. While such data is in flight, the heartbeat
- * refers to the peer's match index instead. */
+ * data that its prev_log_index refers to, and the peer would reject it. While such data is in flight or withheld, the
+ * heartbeat refers to the peer's match index instead. */
 static void send_heartbeat(struct driver *d, const struct driver_peer *p, struct wire_msg *m)
 {
     uint64_t prev = m->append.prev_log_index;
     raft_index match = 0;
     m->append.entry = NULL;
-    bool overtakes =
-        is_entry_in_flight(d, p, m->term, prev) || (is_snapshot_in_flight(d, p, m->term) && prev == p->snapshot_index);
+    bool overtakes = is_entry_in_flight(d, p, m->term, prev) || is_withheld(p, m->term, prev) ||
+                     (is_snapshot_in_flight(d, p, m->term) && prev == p->snapshot_index);
     if (overtakes && raft_match_index(&d->raft, p->id, &match) == 0 && match < prev) {
         uint64_t term = match > 0 ? driver_term_of(d, match) : 0;
         if (match == 0 || term != 0) {
@@ -49,6 +81,19 @@ static void send_heartbeat(struct driver *d, const struct driver_peer *p, struct
         }
     }
     send_message(d, p->id, m);
+}
+
+/* Sends the entry in `m`, unless it is in flight already. Returns whether it has sent the entry. */
+static bool send_entry(struct driver *d, struct driver_peer *p, const struct wire_msg *m)
+{
+    const uint64_t index = m->append.prev_log_index + 1;
+    if (is_entry_in_flight(d, p, m->term, index))
+        return false;
+    p->sent_term = m->term;
+    p->sent_index = index;
+    p->sent_ms = d->now_ms;
+    send_message(d, p->id, m);
+    return true;
 }
 
 static void send_append(struct driver *d, uint64_t to, const struct raft_append_entries *a)
@@ -62,22 +107,39 @@ static void send_append(struct driver *d, uint64_t to, const struct raft_append_
         struct entry *e = logcache_get(&d->log, index);
         if (e == NULL)
             break;
-        if (is_entry_in_flight(d, p, a->term, index))
-            continue;
-        p->sent_term = a->term;
-        p->sent_index = index;
-        p->sent_ms = d->now_ms;
         m.append.prev_log_index = index - 1;
         m.append.prev_log_term = i == 0 ? a->prev_log_term : driver_term_of(d, index - 1);
         m.append.entry = e;
-        send_message(d, to, &m);
-        has_sent = true;
+        if (!withhold(d, p, a->term, index) && send_entry(d, p, &m))
+            has_sent = true;
     }
     if (!has_sent) {
         m.append.prev_log_index = a->prev_log_index;
         m.append.prev_log_term = a->prev_log_term;
         send_heartbeat(d, p, &m);
     }
+}
+
+static void send_withheld_to(struct driver *d, struct driver_peer *p)
+{
+    struct wire_msg m = {.kind = WIRE_APPEND, .term = raft_current_term(&d->raft)};
+    m.append.leader_commit = raft_commit_index(&d->raft);
+    while (is_withheld(p, m.term, p->withheld.first) && !must_await_commit(d, p, p->withheld.first)) {
+        const uint64_t index = p->withheld.first++;
+        m.append.prev_log_index = index - 1;
+        m.append.prev_log_term = driver_term_of(d, index - 1);
+        m.append.entry = logcache_get(&d->log, index);
+        if (m.append.entry != NULL)
+            (void)send_entry(d, p, &m);
+    }
+}
+
+void driver_send_withheld(struct driver *d)
+{
+    if (d->failed || !driver_is_leader(d))
+        return;
+    for (unsigned i = 0; i < d->peer_count; i++)
+        send_withheld_to(d, &d->peers[i]);
 }
 
 static void send_snapshot(struct driver *d, uint64_t to, const struct raft_install_snapshot *a)

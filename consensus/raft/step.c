@@ -125,6 +125,8 @@ static void handle_update(struct driver *d, struct raft_update *u)
         driver_send_messages(d, u->messages.batch, u->messages.n);
     if ((flags & (RAFT_UPDATE_COMMIT_INDEX)) != 0)
         apply_committed(d);
+    /* Applying an entry answers its commit call, which must not wait while the entry is encrypted for the replicas. */
+    driver_send_withheld(d);
     /* A new leader must commit an entry of its own term before it can commit earlier entries or know the commit index
      * (sections 3.6.2 and 6.4 of the Raft dissertation). libraft adds such an entry only if the log has uncommitted
      * entries, so otherwise add a barrier (a no-op entry) here. */

@@ -198,6 +198,8 @@ void consensus_reconnect(struct host *a, struct host *b)
         return;
     wake(a);
     wake(b);
+    driver_set_peer_replica(a->node->core.driver, b->node->core.raft_id, b == a->world->replica_member.host);
+    driver_set_peer_replica(b->node->core.driver, a->node->core.raft_id, a == a->world->replica_member.host);
     driver_peer_connected(a->node->core.driver, a->world->now_ms, b->node->core.raft_id);
     driver_peer_connected(b->node->core.driver, a->world->now_ms, a->node->core.raft_id);
 }

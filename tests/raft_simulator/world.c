@@ -170,6 +170,9 @@ void sim_node_start(struct sim *s, struct sim_node *n)
     sim_check_members(s, n);
     for (unsigned i = 0; i < s->node_count; i++)
         if (&s->nodes[i] != n && s->nodes[i].driver != NULL) {
+            /* Every second server claims to be a replica, whichever roles it is given later. */
+            driver_set_peer_replica(s->nodes[i].driver, n->id, n->id % 2 == 0);
+            driver_set_peer_replica(n->driver, s->nodes[i].id, s->nodes[i].id % 2 == 0);
             driver_peer_connected(s->nodes[i].driver, s->now_ms, n->id);
             driver_peer_connected(n->driver, s->now_ms, s->nodes[i].id);
         }

@@ -14,7 +14,8 @@ foreach(name move_head evidence_query)
   oc_add_unit_test(consensus_${name} SOURCES rewind/${name}_test.c rewind/rewind_rig.c LIBS oc_consensus_node head_examples)
 endforeach()
 
-foreach(name catch_up driver lost_log_tail lost_peer campaign_delay trust message_check vote lease step_down disk_latency)
+foreach(name catch_up driver lost_log_tail lost_peer campaign_delay trust message_check vote lease step_down disk_latency
+             replica)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
 endforeach()
 oc_add_unit_test(consensus_libraft_workarounds SOURCES raft/libraft_workarounds_test.c
