@@ -73,10 +73,11 @@ static void back_off(struct payload_fetch *f, uint64_t now_ms)
 }
 
 /* Returns how many payloads to request together. They should total about ROUND_BYTES, as estimated from the size of the
- * last payload received. */
-static size_t find_round_size(const struct payload_fetch *f)
+ * last payload received. The leader is asked for only one, because its answers share a connection with new entries, and
+ * a commit may have to wait for them. */
+static size_t find_round_size(const struct core *core, const struct payload_fetch *f)
 {
-    if (f->block_bytes == 0 || f->block_bytes > ROUND_BYTES)
+    if (f->member_id == core_view(core).leader_id || f->block_bytes == 0 || f->block_bytes > ROUND_BYTES)
         return 1;
     return min_u64(ROUND_BYTES / f->block_bytes, FETCH_BLOCKS_MAX);
 }
@@ -84,13 +85,16 @@ static size_t find_round_size(const struct payload_fetch *f)
 static void begin_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct payload_fetch *f = &backfill->fetch;
-    const size_t max_count = find_round_size(f);
+    /* Without a new start, one failed round could leave the rest of a long fetch to the leader. */
+    if (f->has_delivered && now_ms >= f->failed_ms + BACKOFF_MAX_MS)
+        f->failed_members = 0;
     f->number = find_missing(core, backfill);
     f->member_id = choose_member(core, f->failed_members);
     if (f->member_id == 0) {
         back_off(f, now_ms);
         return;
     }
+    const size_t max_count = find_round_size(core, f);
     f->state = FETCH_REQUESTING;
     f->began_ms = now_ms;
     f->until_ms = now_ms + ROUND_MAX_MS;
@@ -110,11 +114,13 @@ static void end_round(struct core *core, struct backfill *backfill, uint64_t now
     bool has_arrived = retained_first(core, backfill) <= f->number || retained_has_number(core, f->number);
     f->state = FETCH_IDLE;
     f->until_ms = now_ms + 1;
+    f->has_delivered = has_arrived;
     if (has_arrived) {
         f->until_ms += now_ms - f->began_ms;
         f->backoff_ms = 0;
     } else {
         f->failed_members++;
+        f->failed_ms = now_ms;
     }
 }
 

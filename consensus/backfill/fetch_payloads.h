@@ -19,6 +19,8 @@ struct payload_fetch {
     uint64_t member_id;
     /* How many members have failed to deliver the payload. The next round skips that many members. */
     unsigned failed_members;
+    uint64_t failed_ms;  /* When the last of them failed. */
+    bool has_delivered;  /* The last round has succeeded. */
     uint64_t backoff_ms; /* The current delay after all members have failed, or 0 if they have not. */
     size_t block_bytes;  /* The size of the last payload received, or 0 if there was none. */
     unsigned pending_count;

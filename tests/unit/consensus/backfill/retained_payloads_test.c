@@ -289,6 +289,23 @@ static void the_leader_is_asked_last_and_retries_back_off(void **state)
     assert_in_range(sent.wanted, 10, 20);
 }
 
+static void the_leader_is_asked_for_one_payload_at_a_time_and_not_for_long(void **state)
+{
+    (void)state;
+    enter_level_3();
+    lose(1, 20);
+    assert_int_equal(answer(FOLLOWER, 20, NULL), 0);
+    for (uint64_t number = 20; number > 16; number--) {
+        sent.wanted = 0;
+        tick(10);
+        assert_true(sent.id == LEADER && sent.number == number && sent.wanted == 1);
+        assert_int_equal(answer(LEADER, number, make_entry(number, 1, 1)), 0);
+    }
+    sent.wanted = 0;
+    tick(30000);
+    assert_true(sent.id == FOLLOWER && sent.wanted == FETCH_BLOCKS_MAX);
+}
+
 static void backfill_stops_at_the_safe_block(void **state)
 {
     (void)state;
@@ -468,6 +485,7 @@ int main(void)
         TEST(the_count_follows_the_head),
         TEST(a_reached_cap_is_an_alert_and_fetches_nothing),
         TEST(the_leader_is_asked_last_and_retries_back_off),
+        TEST(the_leader_is_asked_for_one_payload_at_a_time_and_not_for_long),
         TEST(backfill_stops_at_the_safe_block),
         TEST(only_a_block_of_the_block_index_is_stored),
         TEST(only_blocks_of_the_chain_are_served_and_few_at_a_time),
