@@ -66,6 +66,7 @@ static void on_prepare(uv_prepare_t *prepare)
     preallocate_next_entry(n, now);
     uint64_t deadline = node_deadline_ms(n);
     deadline = min_u64(deadline, peers_deadline_ms(n->core.peers));
+    deadline = min_u64(deadline, peers_tend_links(n->core.peers, core_view(&n->core).state == RAFT_ROLE_LEADER, now));
     deadline = min_u64(deadline, calls_tick(&n->calls, now));
     if (n->bootstrap_again_ms != 0)
         deadline = min_u64(deadline, n->bootstrap_again_ms);

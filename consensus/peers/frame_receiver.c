@@ -106,6 +106,7 @@ static bool is_allowed(const struct frame_fields *f)
         [FRAME_BLOCK_REQUEST] = {true, 0, HASH_SIZE, HASH_SIZE},
         [FRAME_BLOCK] = {true, 0, 0, ENTRY_PAYLOAD_MAX_BYTES},
         [FRAME_CALL] = {true, 0, 0, FRAME_SMALL_MAX_BYTES},
+        [FRAME_KEEP_WINDOW] = {true, 0, 0, 0},
     };
     if (f->kind >= sizeof KINDS / sizeof KINDS[0] || !KINDS[f->kind].exists ||
         (f->flags & ~KINDS[f->kind].flags) != 0 || f->payload_len < KINDS[f->kind].least ||
@@ -272,6 +273,7 @@ static int complete(struct frame_receiver *r, struct frame *ret)
         rc = frame_get_report(r->small, f->payload_len, &ret->report);
         break;
     case FRAME_PROGRESS:
+    case FRAME_KEEP_WINDOW:
         break;
     case FRAME_PROOF:
         ret->challenge = frame_get_challenge(r->small);

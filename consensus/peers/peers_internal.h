@@ -2,6 +2,7 @@
 #ifndef OC_CONSENSUS_PEERS_PEERS_INTERNAL_H
 #define OC_CONSENSUS_PEERS_PEERS_INTERNAL_H
 
+#include "consensus/peers/link_estimate.h"
 #include "consensus/peers/peers.h"
 #include "consensus/tls/tls_stream.h"
 #include "shared/base/time_limits.h"
@@ -48,6 +49,13 @@ struct conn {
     struct frame_cursor snapshot_at;
     unsigned chunks_in_flight;
     bool is_pumping;
+    /* Only distant_links.c writes this, on a dialed log connection. */
+    struct {
+        struct tcp_sample last_sample;
+        bool is_distant;                            /* BBR has been requested. */
+        char host_congestion[CONGESTION_NAME_SIZE]; /* The congestion control that was in use before. */
+        uint64_t keep_window_ms;                    /* When the next FRAME_KEEP_WINDOW is due. */
+    } link;
 };
 
 enum dial_state { DIAL_WAIT, DIAL_LOOKUP, DIAL_HELLO, DIAL_UP };
@@ -93,6 +101,7 @@ struct peer {
     struct frame_challenge challenge;
     struct frame_challenge their_challenge; /* The member's last address challenge, which this server echoes. */
     struct dialer control, log;
+    struct link_estimate link;
     struct frame_report report;
     uint64_t report_ms, received_ms;
     char version[VERSION_SIZE]; /* The version in the member's last hello on a dialed connection. */
@@ -135,6 +144,7 @@ struct peers {
     struct frame_report report;
     /* When this server's status report was last set, is next due, and was last due. */
     uint64_t report_ms, next_report_ms, last_report_due_ms;
+    uint64_t next_link_sample_ms;
     uint64_t other_cluster_ms; /* When a peer's hello last showed another cluster, or 0 if none has. */
     bool is_other_cluster_newer;
     /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */
