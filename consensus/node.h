@@ -15,6 +15,7 @@
 #include "consensus/membership/member_changes.h"
 #include "consensus/publish_status.h"
 #include "consensus/rewind/rewind.h"
+#include "consensus/rules/log_lag.h"
 #include "consensus/silent_supervisor.h"
 #include "consensus/transfer/last_block.h"
 #include "consensus/transfer/transfer_leadership.h"
@@ -76,6 +77,9 @@ struct node {
     /* Written by node_schedule.c. */
     enum other_cluster other_cluster; /* Whether this node's peers belonged to another cluster at the last check. */
     bool is_contested;                /* The condition of VETO_OTHER_CLUSTER held at that check. */
+
+    /* Written by status_report.c. */
+    struct commit_times commit_times;
 
     /* Written by publish_status.c. */
     struct publisher publisher;

@@ -1,5 +1,6 @@
 #include "consensus/publish_status.h"
 
+#include "consensus/core/replication.h"
 #include "consensus/dispatch_messages.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
@@ -48,11 +49,15 @@ static void fill_server(const struct node *n, const struct member *m, uint64_t n
 static void fill_servers(const struct node *n, const struct driver_view *view, struct page_consensus *page)
 {
     uint64_t now_ms = clock_mono_ms();
+    struct replication_report replication;
+    replication_get_report(&n->core, now_ms, &replication);
+    page->slow_commit_ms = replication.slow_commit_ms;
     page->membership_version = view->membership->index;
     page->server_count = view->membership->count;
     for (unsigned i = 0; i < view->membership->count; i++) {
         const struct member *m = &view->membership->members[i];
         fill_server(n, m, now_ms, &page->servers[i]);
+        page->servers[i].replication = replication_find_member(&replication, m->id);
         if (m->id == view->leader_id) {
             memcpy(page->leader_id, page->servers[i].id, sizeof page->leader_id);
             memcpy(page->leader_addr, page->servers[i].addr, sizeof page->leader_addr);

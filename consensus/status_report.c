@@ -6,6 +6,7 @@
 #include "consensus/node.h"
 #include "consensus/rewind/move_head.h"
 #include "shared/base/clock.h"
+#include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 
 static void note_peer_disks(struct node *n, uint64_t now_ms)
@@ -33,6 +34,35 @@ static void add_failed_commit(const struct node *n, struct msg_status_report *re
     report->unacknowledged = index != 0 ? *head : (struct block_id){0};
 }
 
+/* A leader knows no match index until the member accepts something in its term. That may take minutes if the member
+ * first needs a snapshot, so its own report stands in until then. */
+static uint64_t find_stored_index(const struct core *core, uint64_t id, uint64_t now_ms)
+{
+    const uint64_t match_index = driver_match_index(core->driver, id);
+    struct msg_status_report report;
+    uint64_t age_ms;
+    if (match_index == 0 && peers_get_status_report(core->peers, id, now_ms, &report, &age_ms))
+        return report.applied_index;
+    return match_index;
+}
+
+static void add_replication(struct node *n, uint64_t now_ms, struct msg_status_report *report)
+{
+    const struct driver_view view = core_view(&n->core);
+    log_lag_note_commit(&n->commit_times, view.commit_index, now_ms);
+    if (view.state != RAFT_ROLE_LEADER)
+        return;
+    for (unsigned i = 0; i < view.membership->count; i++) {
+        const uint64_t id = view.membership->members[i].id;
+        if (id == n->core.raft_id)
+            continue;
+        const uint64_t lag_ms = log_lag_find_ms(&n->commit_times, find_stored_index(&n->core, id, now_ms), now_ms);
+        report->replication.members[i] = (struct member_replication){
+            .id = id, .lag_ms = (uint32_t)min_u64(lag_ms, UINT32_MAX), .link = peers_link_quality(n->core.peers, id)};
+    }
+    report->replication.slow_commit_ms = slow_commits_find_ms(&n->commits.slow, view.term, now_ms);
+}
+
 void node_on_status_report(struct node *n, const struct msg_status_report *report)
 {
     struct leader_view view;
@@ -40,6 +70,7 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     completed.acknowledged = leader_view_find_acknowledged(&n->core, &n->commits.acknowledgements);
     completed.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
     add_failed_commit(n, &completed);
+    add_replication(n, clock_mono_ms(), &completed);
     completed.branch.rederived = n->rewind.rederivation.block;
     completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
     completed.applied_index = core_view(&n->core).applied_index;

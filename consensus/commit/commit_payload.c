@@ -63,6 +63,8 @@ static void finish(struct core *core, struct log_wait *w, int rc)
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
+    slow_commits_note(&commits->slow, w->term, (p->stamps.applied - p->stamps.copied) / MS_NS,
+                      p->stamps.applied / MS_NS);
     if (rc == 0 && !is_block_committed(core, p)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";

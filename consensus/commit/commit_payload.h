@@ -34,6 +34,7 @@
 #define OC_CONSENSUS_COMMIT_COMMIT_PAYLOAD_H
 
 #include "consensus/core/log_wait.h"
+#include "consensus/rules/slow_commits.h"
 #include "consensus/rules/validate_payload.h"
 #include "consensus/shadow/switch_control.h"
 #include "shared/ipc/chan.h"
@@ -73,6 +74,7 @@ struct commits {
     uint64_t next_clock_warning_ms, next_level_warning_ms;
     uint64_t last_us; /* The time from copying the payload to applying its entry, for the last successful commit. */
     uint64_t last_number, last_timestamp; /* The block of that commit. */
+    struct slow_commits slow;
 };
 
 /* Handles MSG_COMMIT, replies now or later, and closes msg->fd. `ring` is NULL until rpcd has sent MSG_RING. */

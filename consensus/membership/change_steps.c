@@ -1,5 +1,6 @@
 /* Executes the steps of the running membership change. member_changes.h lists their order. */
 #include "consensus/core/core.h"
+#include "consensus/core/replication.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
 #include "consensus/membership/change_job.h"
@@ -101,15 +102,18 @@ static bool has_hung_disk(const struct core *core, uint64_t id)
 }
 
 /* Returns a bit mask of the live members: this server, and the connected members that have been in contact since
- * `since_ms`. One whose disk hangs still answers, but stores nothing, so it is left out. Bit i stands for
- * conf->members[i]. */
+ * `since_ms`. One whose disk hangs or whose log lags still answers, but would hold up every commit, so it is left out.
+ * Bit i stands for conf->members[i]. */
 static uint32_t find_alive(const struct core *core, const struct membership *conf, uint64_t since_ms)
 {
+    struct replication_report replication;
     uint32_t alive = 0;
+    replication_get_report(core, clock_mono_ms(), &replication);
     for (unsigned i = 0; i < conf->count; i++) {
         uint64_t id = conf->members[i].id;
         bool is_in_contact = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
-        if ((is_in_contact || id == core->raft_id) && !has_hung_disk(core, id))
+        const bool lags = replication_lags(replication_find_member(&replication, id).lag_ms);
+        if ((is_in_contact || id == core->raft_id) && !has_hung_disk(core, id) && !lags)
             alive |= UINT32_C(1) << i;
     }
     return alive;

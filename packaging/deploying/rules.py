@@ -14,6 +14,7 @@ from deploying.syntax import MANUAL
 VOTER = 0
 CONTACT_MS = 2000  # Defines "reachable" for releases whose status lacks that field.
 DISK_HANG_MS = 10_000  # Releases before 0.5.0 call a member with such a write "ready".
+LOG_LAG_MS = 10_000  # The readiness reason does not show the lag of a member that is also paused or unhealthy.
 OLDER_THAN_REPLICAS = re.compile(r"(?<![\d.])0\.[1-4]\.\d")  # in a version, or in the name of a package
 
 
@@ -24,6 +25,7 @@ class Member:
     is_alive: bool
     sequences: bool
     disk_hangs: bool
+    log_lags: bool
     gossip: str  # Empty if its release does not report that.
     published_nothing: bool
     version: str  # Empty if it has not connected, or if its release does not report that.
@@ -57,6 +59,7 @@ def find_members(hosts: list[Host], replicas: bool = False) -> dict[str, Member]
         members[server["id"]] = Member(server["addr"], server["suffrage"] == VOTER, is_alive,
                                        sequences=is_alive and bool(report.get("sequencing")),
                                        disk_hangs=(report.get("disk_ms") or 0) >= DISK_HANG_MS,
+                                       log_lags=server.get("log_lag_ms", 0) > LOG_LAG_MS,
                                        gossip=failover.get("gossip", ""),
                                        published_nothing=bool(failover.get("unpublished")),
                                        version=server.get("version", ""))
@@ -243,7 +246,7 @@ def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
         if not (other.is_well if host.is_well else other.leader):
             return f"{other.name} is not ready: {other.reason}"
     voters = {name for name, member in members.items() if member.is_voter}
-    dead = {name for name in voters if not members[name].is_alive or members[name].disk_hangs}
+    dead = {name for name in voters if not members[name].is_alive or members[name].disk_hangs or members[name].log_lags}
     if (dead or is_sequencing(hosts)) and 2 * len(voters - dead - {host.name}) <= len(voters):
         return "the other voters are no majority" + (f" without {' and '.join(sorted(dead))}" if dead else "")
     # Beside a voter in hold-down, the last ready voter may be the only one that can sequence.

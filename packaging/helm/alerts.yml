@@ -408,6 +408,16 @@ groups:
           runbook: docs/runbooks.md#opconductordiskbehind
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskbehind
 
+      - alert: OpConductorLogLags
+        expr: op_conductor_log_lag_seconds > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The Raft log of {{ $labels.instance }} lags by {{ $value | humanizeDuration }}"
+          description: "The member is not ready. If it is a voter and another one fails, the chain stalls until it has caught up. `conductorctl doctor` names the link or the disk."
+          runbook: docs/runbooks.md#opconductorloglags
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglags
+
       - alert: OpConductorNoSnapshot
         expr: changes(op_conductor_raft_snapshot_index[5m]) == 0 and op_conductor_raft_applied_index > op_conductor_raft_snapshot_index
         for: 5m

@@ -3,11 +3,12 @@
 
 UNREACHABLE_MS=2000
 DISK_HANGS_MS=10000
+LOG_LAG_MS=10000
 
 # with_members STATUS PROGRAM: the program, in awk, has the top-level fields in `own`, the members in `names`, and their
 # fields in `of`. conductorctl indents a field by one tab per level.
 with_members() {
-    printf '%s\n' "$1" | awk -F '\t' -v unreachable_ms=$UNREACHABLE_MS -v hangs_ms=$DISK_HANGS_MS '
+    printf '%s\n' "$1" | awk -F '\t' -v unreachable_ms=$UNREACHABLE_MS -v hangs_ms=$DISK_HANGS_MS -v lag_ms=$LOG_LAG_MS '
         NF < 3 { next }
         { depth = NF - 2; key = $(NF - 1); value = $NF; gsub(/[":]/, "", key); gsub(/"|,$/, "", value) }
         depth == 1 && key != "" { section = key; own[key] = value }
@@ -28,6 +29,7 @@ count_voters() {
                 if (name == own["node"]) { part = own["role"] == "leader" ? "leader" : "voter"; continue }
                 if (!is_recent(of[name, "contact_age_ms"]) || of[name, "connected"] == "false") continue
                 if (of[name, "ready_reason"] == "disk_hangs" || of[name, "disk_ms"] + 0 >= hangs_ms) continue
+                if (of[name, "log_lag_ms"] + 0 > lag_ms) continue
                 working++
                 if (!is_recent(of[name, "age_ms"])) continue
                 if (of[name, "ready_reason"] == "ready" || of[name, "sequencing"] == "true") ready++

@@ -56,7 +56,7 @@ const struct ctl_option option_table[] = {
     {"--if-healthy", NULL, NULL, false, FIELD(is_if_healthy), "transfer",
      "with NAME, do nothing unless it is as healthy as a working leader"},
     {FORCE, "transfer", "skip the safety checks"},
-    {FORCE, "drain", "drain the member even if no other voter is ready, or another voter's disk hangs"},
+    {FORCE, "drain", "drain even if no other voter is ready, or one has a hung disk or a lagging log"},
     {FORCE, "shadow hand-back", "proceed even if the op-nodes of a quorum lack committed blocks"},
     {FORCE, "remove, demote", "proceed even if the cluster loses its quorum"},
     {FORCE, "node restart", "with --rolling, skip members that are unreachable or not ready"},

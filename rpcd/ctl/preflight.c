@@ -12,7 +12,7 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
 {
     const struct member_status *m = member_find(status, name);
     char absence[MEMBER_ABSENCE_SIZE];
-    if (needs_ready ? member_is_ready(m) : m->is_reachable)
+    if (needs_ready ? member_is_ready(m) : m->is_reachable && !member_log_lags(m))
         return true;
     member_describe_absence(m, absence);
     if (!m->exists)
@@ -23,6 +23,9 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s has no vote", name);
     else if (m->is_drained)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is drained", name);
+    else if (member_log_lags(m))
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "the Raft log of %.128s lags by %" PRIu64 " s", name,
+                 m->log_lag_ms / 1000);
     else
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not ready: %.64s", name, words_describe_member(m));
     return false;
@@ -139,8 +142,8 @@ bool preflight_transfer(const struct conductor_status *status, char ret_why[PREF
                  status->leader_id);
     else if (can_lead == 0)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE,
-                 "no other voter can lead: each is unreachable, stopped, drained or a witness, or its disk hangs (see "
-                 "conductorctl status)");
+                 "no other voter can lead: each is unreachable, stopped, drained or a witness, or its disk hangs or "
+                 "its Raft log lags (see conductorctl status)");
     else if (can_sequence == 0 && depends_on_leader(status))
         snprintf(ret_why, PREFLIGHT_WHY_SIZE,
                  "the chain would stop: the other voters are paused or cannot sequence (see conductorctl status). %s. "

@@ -1,4 +1,5 @@
 /* Checks the leader, the quorum and the Raft log, as one node sees them. */
+#include "rpcd/findings/check_links.h"
 #include "rpcd/findings/describe_round.h"
 #include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
@@ -16,7 +17,7 @@
 static void check_quorum(struct doctor_report *r, const struct conductor_status *s)
 {
     const unsigned voters = s->voters, working = s->working_voters;
-    const char *condition = working < s->reachable_voters ? " with a working disk" : "";
+    const char *condition = conductor_status_qualify_working(s);
     if (working < s->quorum)
         doctor_add(r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
                    "start the missing voters, or repair the network between them. Unless it is halted, the chain then "
@@ -147,6 +148,8 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
         return;
     if (member_op_node_hangs(leader))
         snprintf(fix, sizeof fix, "restart the op-node of %.128s", leader->id);
+    else if (links_delay_commits(s))
+        snprintf(fix, sizeof fix, LINKS_FIX);
     else if (!s->is_leader)
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says what the leader waits for%s", leader->id,
                  (leader->failing & HEALTH_BIT(HEALTH_SAFE_LAG)) != 0 ? ". Its safe head lags, so check op-batcher"

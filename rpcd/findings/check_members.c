@@ -134,7 +134,7 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     if (m->version[0] != '\0' && s->version[0] != '\0' && strcmp(m->version, s->version) != 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_VERSION_SKEW, "upgrade all nodes to the same version, the leader last",
                    "%s runs %s, this node %s", m->id, m->version, s->version);
-    if (m->readiness == READY_WITNESS || member_disk_hangs(m))
+    if (m->readiness == READY_WITNESS || m->readiness == READY_LOG_LAGS || member_disk_hangs(m))
         return;
     check_readiness(r, s, m);
     if (!expected_outdated_heads(m))

@@ -1,4 +1,5 @@
 /* Checks the node that sent the status: its processes, its op-node and its local settings. */
+#include "rpcd/findings/check_links.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/report/status_words.h"
@@ -67,14 +68,17 @@ static void check_health_with_old_head(struct doctor_report *r, const struct con
     else if (expected_no_blocks(s))
         doctor_pass(r, FINDING_UNHEALTHY, "op-node and its execution client respond, and no block is due");
     else
-        doctor_add(
-            r, DOCTOR_WARNING, FINDING_CHAIN_CATCHING_UP,
-            "wait: after a halt or a stall, the leader builds the missed blocks as fast as it can. "
-            "If the age keeps growing, blocks take longer than the block time: check the execution clients and L1",
-            "%s. The last health check said: %s",
-            s->leader->is_sequencing ? "the chain is catching up with the clock"
-                                     : "the chain is behind the clock, and the leader has yet to start its sequencer",
-            s->health_text);
+        doctor_add(r, DOCTOR_WARNING, FINDING_CHAIN_CATCHING_UP,
+                   links_delay_commits(s)
+                       ? LINKS_FIX
+                       : "wait: after a halt or a stall, the leader builds the missed blocks as fast as it can. "
+                         "If the age keeps growing, blocks take longer than the block time: check the execution "
+                         "clients and L1",
+                   "%s. The last health check said: %s",
+                   s->leader->is_sequencing
+                       ? "the chain is catching up with the clock"
+                       : "the chain is behind the clock, and the leader has yet to start its sequencer",
+                   s->health_text);
 }
 
 static void report_hang(struct doctor_report *r, const struct conductor_status *s)
@@ -108,6 +112,9 @@ static void check_health(struct doctor_report *r, const struct conductor_status 
                    "this node is not healthy: %s", words_describe_health(s));
     else if (is_old && (expected_no_blocks(s) || expected_catch_up(s, s->self)))
         check_health_with_old_head(r, s);
+    else if (is_old && links_delay_commits(s))
+        doctor_add(r, DOCTOR_ERROR, FINDING_UNHEALTHY, LINKS_FIX, "this node is not healthy: %s",
+                   words_describe_health(s));
     else
         doctor_add(
             r, s->health == HEALTH_UNKNOWN ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_UNHEALTHY,
@@ -125,7 +132,9 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
         doctor_pass(r, FINDING_OP_NODE_UNREACHABLE, "this node is a witness and has no op-node");
         return;
     }
-    check_health(r, s);
+    /* This reason replaces only those of a healthy node and of a witness, which has no health to check. */
+    if (s->readiness != READY_LOG_LAGS || s->health == HEALTH_OK)
+        check_health(r, s);
     if (s->conductor_enabled == NODE_NO && !s->is_replica)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_DISABLED,
                    "start op-node with --conductor.enabled=true --conductor.rpc=URL (of this conductor) "

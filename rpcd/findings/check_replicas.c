@@ -10,7 +10,8 @@
 static void check_following(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     char absence[MEMBER_ABSENCE_SIZE], fix[DOCTOR_FIX_SIZE];
-    if (m->is_current && !m->is_forked && expected_ready(s, m))
+    /* The finding "log_lags" reports a lagging log, and names the link. */
+    if (m->is_current && !m->is_forked && (expected_ready(s, m) || m->readiness == READY_LOG_LAGS))
         return;
     const char *state = m->is_forked ? ready_reason_texts(READY_OTHER_BRANCH)->state : words_describe_member(m);
     if (m->is_current) {

@@ -1,4 +1,5 @@
 /* Explains why a node does not act, by reporting its wait reason and its hold-down. */
+#include "rpcd/findings/check_links.h"
 #include "rpcd/findings/describe_round.h"
 #include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
@@ -96,8 +97,9 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
     }
     if (s->wait == WAIT_SAFE_HEAD || s->wait == WAIT_BETTER_VOTER)
         add_stall_details(s, text);
+    const char *fix = s->wait == WAIT_BETTER_VOTER && links_delay_commits(s) ? LINKS_FIX : remedy->fix;
     doctor_add(r, remedy->id == FINDING_WAITING ? DOCTOR_WARNING : DOCTOR_ERROR,
-               s->is_leader ? remedy->id : FINDING_WAITING, remedy->fix, "%s", text);
+               s->is_leader ? remedy->id : FINDING_WAITING, fix, "%s", text);
 }
 
 static void check_hold_down(struct doctor_report *r, const struct conductor_status *s)

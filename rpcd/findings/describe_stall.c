@@ -1,5 +1,6 @@
 #include "rpcd/findings/describe_stall.h"
 
+#include "rpcd/findings/check_links.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/report/phrase.h"
 #include "rpcd/report/status_words.h"
@@ -77,6 +78,8 @@ void describe_stall_cause(const struct conductor_status *s, char ret[DOCTOR_TEXT
         APPEND("%s leads, and waits for %s", s->leader_id, s->wait_text);
     else if (!leader->is_current)
         APPEND("%s leads, but %s", s->leader_id, leader->exists ? "does not report its status" : "is not a member");
+    else if (links_delay_commits(s))
+        links_describe_delay(s, ret);
     else if (readiness_is_cause)
         APPEND("%s leads, but is not ready (%s)", s->leader_id, words_describe_member(leader));
     else if (!leader->is_sequencing)

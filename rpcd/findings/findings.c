@@ -141,5 +141,6 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
         doctor_check_evidence(r, s);
     }
     doctor_check_disks(r, s);
+    doctor_check_links(r, s);
     return r;
 }

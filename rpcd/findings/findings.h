@@ -82,6 +82,7 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s);
 /* Checks for disks that are slow or hang. */
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_links(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_node. They report the node's wait reason and hold-down, and problems with its retained
  * payloads. */
 void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s);

@@ -105,7 +105,7 @@ static void append_cause(const struct conductor_status *s, const struct doctor_f
         break;
     case FINDING_QUORUM_LOST:
         APPEND(v, "it reaches %u of %u voters%s, and a quorum needs %u", s->working_voters, s->voters,
-               s->working_voters < s->reachable_voters ? " with a working disk" : "", s->quorum);
+               conductor_status_qualify_working(s), s->quorum);
         break;
     case FINDING_NO_LEADER:
         APPEND(v, "it knows no leader");

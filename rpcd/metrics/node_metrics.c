@@ -298,6 +298,21 @@ static void put_raft(struct text *out, const struct page_consensus *p)
         put_server(out, "op_conductor_peer_queued_bytes", &p->servers[i], (double)p->servers[i].queued_bytes);
 }
 
+static void put_log_lag(struct text *out, const struct page_consensus *p, const char *own_id)
+{
+    uint64_t own_ms = 0;
+    metrics_put_head(out, "op_conductor_peer_log_lag_seconds", "gauge",
+                     "Time since the oldest entry that a member lacks was committed, according to the leader.");
+    for (const struct page_server *s = p->servers; s < p->servers + p->server_count; s++) {
+        put_server(out, "op_conductor_peer_log_lag_seconds", s, (double)s->replication.lag_ms / 1e3);
+        if (strcmp(s->id, own_id) == 0)
+            own_ms = s->replication.lag_ms;
+    }
+    put_value(out, "op_conductor_log_lag_seconds", "gauge",
+              "Time since the oldest entry that this node lacks was committed, according to the leader.",
+              (double)own_ms / 1e3);
+}
+
 static void put_chain(struct text *out, const struct page_consensus *p)
 {
     metrics_put_gauge(out, "op_conductor_kept_blocks", "Payloads that this node retains for replay to op-node.",
@@ -480,6 +495,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_children(status, out, &supervisor);
     put_flashblocks(status, out, &supervisor);
     put_raft(out, &consensus);
+    put_log_lag(out, &consensus, status->config->server_id);
     put_chain(out, &consensus);
     put_counter(out, "op_conductor_commits_failed_total", "Commits that failed, since rpcd started.",
                 status->failed_commits.count);

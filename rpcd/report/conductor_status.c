@@ -43,6 +43,14 @@ bool member_is_ready(const struct member_status *m)
     return m->is_voter && m->is_current && !m->is_drained && m->readiness == READY_OK;
 }
 
+const char *conductor_status_qualify_working(const struct conductor_status *s)
+{
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_voter && member_log_lags(m) && !member_disk_hangs(m))
+            return " with an up-to-date Raft log";
+    return s->working_voters < s->reachable_voters ? " with a working disk" : "";
+}
+
 bool member_is_needed_for_quorum(const struct conductor_status *s, const struct member_status *m)
 {
     return member_is_working_voter(m) && s->working_voters == s->quorum && s->working_voters < s->voters;

@@ -44,6 +44,7 @@ struct member_status {
     bool exists;             /* False only in the all-empty entry that member_find returns for an unknown name. */
     bool is_self, is_leader, is_voter, is_replica, is_drained, is_awaited, is_forked, is_reachable;
     bool is_catching_up; /* The member has no vote, and cannot be promoted yet. Only the leader reports this. */
+    uint64_t log_lag_ms, round_trip_ms, loss_per_10000; /* These are the leader's measurements. */
     bool has_report;
     bool is_current; /* The member is reachable, and its last status report is recent. */
 
@@ -155,6 +156,7 @@ struct conductor_status {
     const char *role_name, *leader_id, *leader_addr, *cluster_id, *non_member_text;
     uint64_t applied_index, last_index;
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
+    uint64_t slow_commit_ms;
     unsigned member_count, voters, reachable_voters, working_voters, quorum;
     struct member_status members[CLUSTER_SERVERS_MAX], no_member;
     /* The entries in `members` of the node that sent the status and of the leader. A pointer without such an entry
@@ -244,11 +246,20 @@ static inline bool member_disk_hangs(const struct member_status *m)
 {
     return m->is_current && m->readiness == READY_DISK_HANGS;
 }
-/* Returns whether the member is a voter that helps to commit blocks: it is reachable, and its disk does not hang. */
+/* An unreachable member lags too, but that is only a symptom. */
+static inline bool member_log_lags(const struct member_status *m)
+{
+    return m->is_reachable && replication_lags(m->log_lag_ms);
+}
+/* Returns whether the member is a voter that helps to commit blocks: it is reachable, its disk does not hang, and its
+ * log does not lag. */
 static inline bool member_is_working_voter(const struct member_status *m)
 {
-    return m->is_voter && m->is_reachable && !member_disk_hangs(m);
+    return m->is_voter && m->is_reachable && !member_disk_hangs(m) && !member_log_lags(m);
 }
+/* Returns the words, such as " with a working disk", that set the working voters apart from the other reachable ones,
+ * or "" if there are no others. */
+const char *conductor_status_qualify_working(const struct conductor_status *s);
 /* Returns whether the chain would stall without this member's vote, because another voter has failed. */
 bool member_is_needed_for_quorum(const struct conductor_status *s, const struct member_status *m);
 /* Returns "voter", "standby" (the displayed name of a non-voter) or "joining". */

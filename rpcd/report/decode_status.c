@@ -165,6 +165,9 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     m->is_replica = flag(s, json, "replica");
     m->is_awaited = flag(s, json, "awaited");
     m->is_catching_up = flag(s, json, "catching_up");
+    m->log_lag_ms = number(s, json, "log_lag_ms");
+    m->round_trip_ms = number(s, json, "round_trip_ms");
+    m->loss_per_10000 = number(s, json, "loss_per_10000");
     m->is_forked = flag(s, json, "forked");
     m->refusal = text(s, json, "refusal");
     m->refusal_reason = membership_reason(text(s, json, "refusal_reason"), m->refusal);
@@ -319,6 +322,7 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
     s->highest_level = number(s, json, "highest_level");
     s->election_timeout_ms = number(s, json, "election_timeout_ms");
     s->disk_ms = number(s, json, "disk_ms");
+    s->slow_commit_ms = number(s, json, "slow_commit_ms");
     s->non_member_text = text(s, json, "outside");
     s->non_member_reason = membership_reason(text(s, json, "outside_reason"), s->non_member_text);
 }

@@ -61,6 +61,8 @@ static bool find_missing_conductor(const struct page_consensus *p, const char *w
             continue;
         if (status_report_disk_hangs(&s->report))
             return OBSTACLE("the disk of %.64s hangs%s", s->id, way_out);
+        if (replication_lags(s->replication.lag_ms))
+            return OBSTACLE("the Raft log of %.64s lags%s", s->id, way_out);
         sequencers++;
         if (s->report.shadow.go_state == GO_NOT_CONFIGURED)
             return OBSTACLE("%.64s runs without --shadow.go-rpc", s->id);

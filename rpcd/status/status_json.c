@@ -123,7 +123,7 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
         return;
     }
     text_put(o, "{\"age_ms\":%" PRIu64 ",\"ready_reason\":\"%s\",\"paused\":%s,\"sequencing\":%s,\"unsafe_head\":",
-             s->report_age_ms, ready_reason_texts(status_report_readiness(&s->report))->name,
+             s->report_age_ms, ready_reason_texts(status_report_readiness(&s->report, s->replication.lag_ms))->name,
              bool_text(s->report.paused != 0), bool_text(s->report.sequencing != 0));
     put_block(o, true, &s->report.unsafe_head);
     text_put(o, ",\"safe_head\":");
@@ -147,6 +147,12 @@ static void put_server(struct text *o, const struct page_server *s, bool is_firs
     text_put(o, ",\"suffrage\":%" PRIu64, s->suffrage);
 }
 
+static void put_replication(struct text *o, const struct member_replication *r)
+{
+    text_put(o, ",\"log_lag_ms\":%" PRIu32 ",\"round_trip_ms\":%u,\"loss_per_10000\":%u", r->lag_ms,
+             (unsigned)r->link.round_trip_ms, (unsigned)r->link.loss_per_10000);
+}
+
 static void put_servers(struct text *o, const struct page_consensus *p)
 {
     text_put(o, "[");
@@ -163,6 +169,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
             text_put(o, "null");
         else
             text_put(o, "%" PRIu64, s->contact_age_ms);
+        put_replication(o, &s->replication);
         text_put(o, ",\"level\":%" PRIu64 ",\"version\":", s->level);
         text_add_json(o, s->version);
         text_put(o, ",\"refusal\":");
@@ -309,6 +316,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
+    text_put(o, ",\"slow_commit_ms\":%" PRIu64, p->slow_commit_ms);
     text_put(o, ",\"certificate_expires_with_ca\":%s", bool_text(p->expires_with_ca != 0));
     text_put(o, ",\"certificate_renewal_s\":%" PRIu64 ",\"certificate_ca_due_first\":%s", p->certificate_renewal_s,
              bool_text(p->is_ca_due_first != 0));

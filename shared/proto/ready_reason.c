@@ -1,5 +1,7 @@
 #include "shared/proto/ready_reason.h"
 
+#include "shared/proto/replication_report.h"
+
 #include <string.h>
 
 const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
@@ -33,9 +35,16 @@ const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
         [READY_SHARED_NODE] = {"shared_node", "shares its op-node", "another member has the same op-node"},
         [READY_DRAINED] = {"drained", "drained", "drained by an operator"},
         [READY_DISK_HANGS] = {"disk_hangs", "disk hangs", "a write to the Raft log does not finish"},
+        [READY_LOG_LAGS] = {"log_lags", "Raft log lags", "the Raft log lags behind the leader's"},
         [READY_NO_RPC] = {"no_rpc", "rpcd down", "rpcd is down, keeps exiting or cannot reach consensus"},
     };
     return &table[reason < READY_REASON_COUNT ? reason : READY_UNKNOWN];
+}
+
+enum ready_reason ready_consider_log_lag(enum ready_reason reason, uint64_t log_lag_ms)
+{
+    const bool would_pass = reason == READY_OK || reason == READY_WITNESS || reason == READY_REPLICA;
+    return would_pass && replication_lags(log_lag_ms) ? READY_LOG_LAGS : reason;
 }
 
 const char *ready_find_blocking_reason(const char *name, bool knows_leader)

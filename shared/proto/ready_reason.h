@@ -35,6 +35,9 @@ enum ready_reason {
      * status_report_readiness. */
     READY_DISK_HANGS,
     READY_REPLICA, /* The node is a replica, and follows the chain. */
+    /* The node lacks entries that were committed long ago. This reason is not sent either: see ready_consider_log_lag.
+     */
+    READY_LOG_LAGS,
     READY_REASON_COUNT
 };
 
@@ -46,6 +49,10 @@ struct ready_reason_texts {
 
 /* Returns the texts of a reason, or those of READY_UNKNOWN if this release does not have that reason. */
 const struct ready_reason_texts *ready_reason_texts(uint32_t reason);
+
+/* Returns the readiness reason of a node with this log lag. READY_LOG_LAGS replaces only the reasons with which the
+ * node would pass GET /ready. Commands need the others, for example to see that a node is paused. */
+enum ready_reason ready_consider_log_lag(enum ready_reason reason, uint64_t log_lag_ms);
 
 /* Decides whether a node passes GET /ready and `conductorctl wait-ready`: it must be ready, a witness or a healthy
  * replica, and know a leader. `name` is the name of the node's readiness reason. Returns NULL if the node passes, and

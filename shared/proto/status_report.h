@@ -12,6 +12,7 @@
 #include "shared/proto/incident_report.h"
 #include "shared/proto/orders.h"
 #include "shared/proto/ready_reason.h"
+#include "shared/proto/replication_report.h"
 #include "shared/proto/shadow.h"
 #include "shared/proto/split_brain_report.h"
 
@@ -83,6 +84,7 @@ struct msg_status_report {
     uint64_t has_published_nothing;
     struct hole_report holes;
     struct split_brain_report split_brain;
+    struct replication_report replication; /* Consensus sets this field. */
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */
@@ -118,9 +120,11 @@ static inline bool status_report_disk_hangs(const struct msg_status_report *r)
 }
 
 /* Returns the sender's readiness reason as operators and their commands see it. */
-static inline enum ready_reason status_report_readiness(const struct msg_status_report *r)
+static inline enum ready_reason status_report_readiness(const struct msg_status_report *r, uint64_t log_lag_ms)
 {
-    return status_report_disk_hangs(r) ? READY_DISK_HANGS : (enum ready_reason)r->reason;
+    if (status_report_disk_hangs(r))
+        return READY_DISK_HANGS;
+    return ready_consider_log_lag((enum ready_reason)r->reason, log_lag_ms);
 }
 
 static inline bool status_report_has_stale_head(const struct msg_status_report *r)

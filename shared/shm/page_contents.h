@@ -41,6 +41,7 @@ struct page_server {
     uint64_t is_absent;
     /* This node leads, and the member has no vote and has not caught up with the log (consensus/raft/catch_up.c). */
     uint64_t is_catching_up;
+    struct member_replication replication; /* What the leader reports about the member, or all zeros. */
     uint64_t report_age_ms; /* The age of the status report in `report`, or UINT64_MAX if there is none. */
     /* The feature level that the member announces (consensus/entries/level.h), or 0 if it was never connected. */
     uint64_t level;
@@ -121,6 +122,7 @@ struct page_consensus {
     uint64_t retained_is_capped;   /* The retention cap has evicted payloads of blocks that are still not safe. */
     uint64_t disk_bytes;
     uint64_t disk_ms;               /* The recent duration of a durable write to the Raft log. */
+    uint64_t slow_commit_ms;        /* That field of the leader's replication report. */
     uint64_t certificate_expires_s; /* When this node's mTLS certificate expires, in Unix time, or 0 without mTLS. */
     uint64_t expires_with_ca;       /* That is also when a CA in its chain expires. */
     uint64_t certificate_renewal_s; /* When that certificate or a CA is due for renewal, or 0 without mTLS. */

@@ -39,7 +39,8 @@ def status(*servers, **fields):
 
 A, B, C = member("a", contact_age_ms=None), member("b"), member("c")
 BROKEN = (member("c", contact_age_ms=9000), member("c", None, contact_age_ms=None), member("c", connected=False),
-          member("c", {"ready_reason": "disk_hangs"}), member("c", {"ready_reason": "paused", "disk_ms": 10000}))
+          member("c", {"ready_reason": "disk_hangs"}), member("c", {"ready_reason": "paused", "disk_ms": 10000}),
+          member("c", {"ready_reason": "paused"}, log_lag_ms=10001))
 WITNESS = member("b", {"ready_reason": "witness"})
 ROWS = (
     (status(A, B, C), {VOTER}),

@@ -571,6 +571,23 @@ tests:
               description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
               runbook: docs/runbooks.md#opconductordiskbehind
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskbehind
+  - name: one log keeps lagging, one catches up after a restart, and one lags a little
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_log_lag_seconds{job="conductors",instance="a"}', values: '0+2x60'}
+      - {series: 'op_conductor_log_lag_seconds{job="conductors",instance="b"}', values: '0x15 300x6 0x40'}
+      - {series: 'op_conductor_log_lag_seconds{job="conductors",instance="c"}', values: '9x60'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: OpConductorLogLags}
+      - eval_time: 2m
+        alertname: OpConductorLogLags
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The Raft log of a lags by 48s"
+              description: "The member is not ready. If it is a voter and another one fails, the chain stalls until it has caught up. `conductorctl doctor` names the link or the disk."
+              runbook: docs/runbooks.md#opconductorloglags
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglags
   - name: a disk without room for snapshots; and one whose newest has all that there is
     interval: 5s
     input_series:

@@ -33,19 +33,20 @@ static bool may_drain(const struct conductor_status *status, const char *name)
 
 /* A drain precedes maintenance, so it must not suggest that a voter can be stopped while the quorum needs it. Beside an
  * unreachable voter this is only a warning, because scripts drain a failing leader in that state. A voter whose disk
- * hangs looks alive to such scripts, so then the drain needs --force. Returns whether the drain may proceed. */
+ * hangs or whose log lags looks alive to such scripts, so then the drain needs --force. Returns whether the drain may
+ * proceed. */
 static bool check_quorum(const struct ctl_request *req, const struct conductor_status *status, const char *name)
 {
     const struct member_status *member = member_find(status, name);
     if (!status->is_leader || !member_is_needed_for_quorum(status, member))
         return true;
     FOR_EACH_MEMBER (m, status) {
-        if (!m->is_voter || !member_disk_hangs(m) || req->is_forced)
+        if (!m->is_voter || !m->is_reachable || member_is_working_voter(m) || req->is_forced)
             continue;
         fprintf(stderr,
-                "conductorctl: refused: the disk of %s hangs, so the chain would stop during the maintenance of %s. "
+                "conductorctl: refused: the %s of %s %s, so the chain would stop during the maintenance of %s. "
                 "Repair or replace that voter first. To drain anyway, add --force\n",
-                m->id, name);
+                member_disk_hangs(m) ? "disk" : "Raft log", m->id, member_disk_hangs(m) ? "hangs" : "lags", name);
         return false;
     }
     fprintf(stderr,

@@ -19,7 +19,7 @@ static bool is_ready(const struct conductor_status *status, const char *name)
 }
 
 /* Checks that the named transfer target is ready. If the operator also gave its address, the target only has to be
- * reachable, because runbooks use that form to move leadership to a paused node. */
+ * reachable and up to date with the Raft log, because runbooks use that form to move leadership to a paused node. */
 static int check_state(const struct ctl_request *req)
 {
     const bool needs_ready = req->word_count == 1;

@@ -9,10 +9,10 @@
 
 struct impact {
     const struct conductor_status *status;
-    unsigned voters, working; /* Both counts exclude the node that stops or loses its vote. */
-    char failed[256];         /* The names of the voters that do not work, as in "b, c". */
-    bool has_hung_disk;       /* That is the fault of one of them. */
-    char ready[256];          /* The names of the ready voters, as in "b or c". */
+    unsigned voters, working;            /* Both counts exclude the node that stops or loses its vote. */
+    char failed[256];                    /* The names of the voters that do not work, as in "b, c". */
+    bool has_hung_disk, has_lagging_log; /* That is the fault of one of them. */
+    char ready[256];                     /* The names of the ready voters, as in "b or c". */
     char *out;
     size_t size;
 };
@@ -28,6 +28,7 @@ static void count_voters(struct impact *o, const char *leaving)
         if (!member_is_working_voter(m)) {
             phrase_list(o->failed, sizeof o->failed, ", ", m->id);
             o->has_hung_disk = o->has_hung_disk || member_disk_hangs(m);
+            o->has_lagging_log = o->has_lagging_log || (member_log_lags(m) && !member_disk_hangs(m));
             continue;
         }
         o->working++;
@@ -59,7 +60,8 @@ static void describe_quorum_margin(struct impact *o)
     unsigned needed = o->voters / 2 + 1;
     APPEND(o, " %u voter%s", o->voters, o->voters == 1 ? " remains" : "s remain");
     if (o->working < o->voters)
-        APPEND(o, ", but these are unreachable%s: %s", o->has_hung_disk ? " or have a disk that hangs" : "", o->failed);
+        APPEND(o, ", but these are unreachable%s%s: %s", o->has_hung_disk ? " or have a disk that hangs" : "",
+               o->has_lagging_log ? " or have a Raft log that lags" : "", o->failed);
     if (o->working < needed)
         APPEND(o, ". NO BLOCK CAN BE COMMITTED and no member added or removed until the quorum is restored.");
     else if (o->working == needed)

@@ -1,5 +1,6 @@
 #include "rpcd/ctl/rollout/plan.h"
 
+#include "shared/base/time_limits.h"
 #include "shared/proto/ready_reason.h"
 
 #include <stdio.h>
@@ -32,6 +33,13 @@ static bool has_peer_contact(const char *metrics)
     return false;
 }
 
+static bool has_log_lag(const char *metrics)
+{
+    static const char name[] = "\nop_conductor_log_lag_seconds ";
+    const char *line = strstr(metrics, name);
+    return line != NULL && strtod(line + strlen(name), NULL) * 1000 > (double)LIMIT_LOG_LAG_MS;
+}
+
 /* Derives a pod's state from its conductor's /ready and /metrics pages. /ready alone is not enough, because it gives
  * only the first reason why a node is not ready. "paused" can mask a failed health check, and "unhealthy" can mask the
  * loss of contact with all peers. */
@@ -56,6 +64,7 @@ void rollout_classify(struct rollout_pod *pod, const char *ready, const char *me
 {
     pod->state = find_state(ready, metrics);
     pod->is_held_down = has_reason(ready, READY_HELD_DOWN);
+    pod->log_lags = has_reason(ready, READY_LOG_LAGS) || has_log_lag(metrics);
     pod->is_non_voter = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
     pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&
                              strstr(metrics, "\nop_conductor_sequencing 0\n") == NULL;
@@ -213,8 +222,9 @@ static bool must_keep_revision(const struct rollout *r, const struct rollout_pod
  * spared once its state is stable (is_settled). For any other pod, the cluster must not be short of voters, the states
  * of all pods must be stable, and one of these cases must apply:
  * - No pod is healthy, and none may be sequencing, so the chain has already stalled.
- * - Every other pod is healthy, or at least votes and is no worse off than `pod`. If `pod` is ready, or may be
- *   sequencing although no operator has disabled it, another voter must also be ready to take over.
+ * - Every other pod is healthy, or at least votes and is no worse off than `pod`. A pod whose log lags is worse off
+ *   than any whose log does not. If `pod` is ready, or may be sequencing although no operator has disabled it, another
+ * voter must also be ready to take over.
  */
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
@@ -232,6 +242,8 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
         if (other == pod)
             continue;
         if (!is_healthy && (other->state < POD_VOTING || other->state < pod->state))
+            are_others_as_healthy = false;
+        if (other->log_lags && !pod->log_lags)
             are_others_as_healthy = false;
         if (other->state == POD_READY && !other->is_non_voter)
             has_successor = true;

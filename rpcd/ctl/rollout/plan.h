@@ -48,6 +48,7 @@ struct rollout_pod {
     enum pod_state state;
     bool is_terminating;
     bool may_be_sequencing;
+    bool log_lags; /* The pod votes, but a quorum that depended on it would commit nothing until it has caught up. */
     bool is_held_down;
     bool is_non_voter;        /* The member is a non-voter. This is detected only in the state POD_READY. */
     bool has_ready_condition; /* The pod's Ready condition in Kubernetes, which lags behind `state`. */

@@ -107,6 +107,21 @@ class HungDisk(State):
         self.disk.set(0)
 
 
+class LaggingLog(Unheard):
+    """The link to a follower carries less than the blocks, so its Raft log falls behind while gossip continues."""
+
+    can_occur_under_go = False  # The log has no blocks then.
+
+    def cause(self):
+        self.stage.switch(self.s.c.nodes, payload_bytes=100_000)
+        self.links.set_incoming(self.node.name, bytes_per_s=40_000)
+        time.sleep(18)
+
+    def repair(self):
+        self.stage.switch(self.s.c.nodes, payload_bytes=1000)
+        super().repair()
+
+
 class FollowersLackBlocks(State):
     """The followers' execution clients accept no blocks, so only the leader's has the newest."""
 
@@ -207,5 +222,6 @@ class Stopped(State):
 
 
 STATES = {"healthy": State, "down": Down, "frozen": Frozen, "unheard": Unheard, "moved": Moved, "hung_disk": HungDisk,
-          "followers_lack_blocks": FollowersLackBlocks, "clients_lack_blocks": ClientsLackBlocks,
+          "lagging_log": LaggingLog, "followers_lack_blocks": FollowersLackBlocks,
+          "clients_lack_blocks": ClientsLackBlocks,
           "broken_signer": BrokenSigner, "paused": Paused, "halted": Halted, "drained": Drained, "stopped": Stopped}

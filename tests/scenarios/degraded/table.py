@@ -19,7 +19,8 @@ OPTIONS = {"form": False, "block_time_ms": 500, "flags": ["--raft.heartbeat-time
 SAMPLE = {"broken_signer.node_restart_leader", "clients_lack_blocks.hand_back", "down.deploy", "drained.hand_back",
           "followers_lack_blocks.transfer", "frozen.demote_follower", "halted.unpause",
           "hung_disk.drain_and_stop_follower", "hung_disk.nothing", "hung_disk.remove_follower", "moved.nothing",
-          "paused.deploy", "paused.take_over", "stopped.hand_back", "unheard.nothing"}
+          "lagging_log.drain_and_stop_follower", "paused.deploy", "paused.take_over", "stopped.hand_back",
+          "unheard.nothing"}
 CELLS = {f"{state_name}.{command_name}": (state, command)
          for state_name, state in STATES.items() for command_name, command in COMMANDS.items()
          if command.in_charge != "go" or state.can_occur_under_go}

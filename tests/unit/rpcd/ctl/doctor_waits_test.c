@@ -91,6 +91,7 @@ static void look(void)
     doctor_check_node(&report, status);
     doctor_check_cluster(&report, status);
     doctor_check_l1(&report, status);
+    doctor_check_links(&report, status);
     verdict_summarize(status, &report, &verdict);
     FILE *out = open_memstream(&printed, &len);
     ctl_print_status(out, status);
@@ -432,6 +433,47 @@ static void test_a_hung_op_node_is_not_running(void **state)
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, make_cluster, free_texts)
 
+static void test_a_voter_whose_log_lags_does_not_count(void **state)
+{
+    (void)state;
+    c->replication =
+        (struct member_replication){.lag_ms = 10000, .link = {.round_trip_ms = 150, .loss_per_10000 = 120}};
+    assert_null(find("link"));
+    assert_null(find("quorum"));
+    c->replication.lag_ms = 34000;
+    expect_part(expect("link")->text, "log of c lags by 34 s");
+    expect_part(expect("link")->text, "from a to c has a round trip of 150 ms and 1.2% packet loss");
+    expect_part(expect("quorum")->text, "only 2 of 3 voters are reachable with an up-to-date Raft log");
+    expect_part(verdict.text, "1 other could take over, but not c (Raft log lags)");
+    expect_part(metrics, "op_conductor_peer_log_lag_seconds{server=\"c\"} 34\n");
+    c->report.reason = READY_PAUSED;
+    assert_non_null(find("quorum"));
+    expect_part(json, "\"ready_reason\":\"paused\"");
+    c->is_connected = 0;
+    assert_null(find("link"));
+}
+
+static void test_slow_commits_name_the_links_only_if_those_explain_them(void **state)
+{
+    (void)state;
+    b->replication.link = c->replication.link = (struct link_quality){.round_trip_ms = 80, .loss_per_10000 = 50};
+    assert_null(find("link"));
+    page.slow_commit_ms = 700;
+    assert_int_equal(expect("link")->severity, DOCTOR_WARNING);
+    expect_part(expect("link")->text,
+                "from a to b has a round trip of 80 ms and 0.5% packet loss, and the link from a to c");
+    page.slow_commit_ms = 1400;
+    own.wait_reason = WAIT_BETTER_VOTER;
+    assert_int_equal(expect("link")->severity, DOCTOR_ERROR);
+    expect_part(verdict.text, "commits time out");
+    expect_part(expect("waits")->fix, "packet loss");
+    b->report.disk_ms = c->report.disk_ms = 1300;
+    assert_null(find("link"));
+    b->report.disk_ms = c->report.disk_ms = 0;
+    b->replication.link = (struct link_quality){0};
+    assert_null(find("link"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -454,6 +496,8 @@ int main(void)
         CASE(test_a_dead_execution_client_is_named),
         CASE(test_the_health_text_has_no_prefix_for_alerts),
         CASE(test_a_hung_op_node_is_not_running),
+        CASE(test_a_voter_whose_log_lags_does_not_count),
+        CASE(test_slow_commits_name_the_links_only_if_those_explain_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 
 /* One letter per pod, in upper case if the pod has the update: Down, unreachable (X), Voting, Unhealthy, Idle or Ready.
  * Marks after a letter: * sequencing, - terminating, ! Kubernetes has not noticed the state, + changed a moment ago,
- * > changed after the updated pods were created, < from a chart without a guard, ~ a non-voter. */
+ * > changed after the updated pods were created, < from a chart without a guard, ~ a non-voter, _ its log lags. */
 static struct rollout parse(const char *text)
 {
     static const char letters[] = "dxvuir";
@@ -30,6 +30,7 @@ static struct rollout parse(const char *text)
         pod->may_be_sequencing |= *text == '*';
         pod->predates_guard |= *text == '<';
         pod->is_non_voter |= *text == '~';
+        pod->log_lags |= *text == '_';
         pod->is_terminating |= *text == '-';
         pod->has_ready_condition ^= *text == '!';
         pod->changed_s = *text == '+' ? NOW_S : *text == '>' ? 600 : pod->changed_s;
@@ -80,6 +81,10 @@ static void test_decisions(void **state)
         {"r~ r r", true, NONE, "unchanged", "the quorum needs both voters"},
         {"r~ r i", true, NONE, "unchanged", "even a drained one"},
         {"r~ r r r~ r", false, NONE, "unchanged", "three voters can spare one"},
+        {"r v_ r", true, 1, "new", "the update may repair a pod whose log lags"},
+        {"v v_ R", true, 1, "new", "the quorum needs the pod that cannot sequence"},
+        {"r I_ r", true, NONE, "unchanged", "a drained pod whose log lags does not count"},
+        {"r v_ D", true, NONE, "old", "a pod whose log lags is not down, and the quorum needs it"},
         {"x x x", true, NONE, "unchanged", "the guard is cut off"},
     };
     (void)state;
@@ -128,6 +133,7 @@ static void test_classification(void **state)
         {"upstream connect error", "", POD_UNREACHABLE, true},
         {"not ready: no_leader\n", "", POD_DOWN, false},
         {"not ready: disk_hangs\n", "", POD_DOWN, false},
+        {"not ready: log_lags\n", "", POD_VOTING, true},
         {"not ready: node_down\n", "", POD_VOTING, false},
         {"not ready: of_a_later_release\n", "", POD_VOTING, true},
         {"not ready: paused\n", "", POD_IDLE, true},
@@ -142,6 +148,11 @@ static void test_classification(void **state)
         if (pod.state != cases[i].state || pod.may_be_sequencing != cases[i].may_be_sequencing)
             fail_msg("case %zu: state %d, sequencing %d", i, (int)pod.state, pod.may_be_sequencing);
     }
+    struct rollout_pod paused = {0};
+    rollout_classify(&paused, "not ready: paused\n", CONTACT("0.1") "op_conductor_log_lag_seconds 9.5\n");
+    assert_false(paused.log_lags);
+    rollout_classify(&paused, "not ready: paused\n", CONTACT("0.1") "op_conductor_log_lag_seconds 10.5\n");
+    assert_true(paused.log_lags);
 }
 
 int main(void)

@@ -1,0 +1,65 @@
+"""Members whose Raft log falls behind, although they answer and gossip keeps their op-nodes current."""
+import contextlib
+import json
+
+from degraded.states import links
+from safeguards import wait_finding
+from scene import WitnessNode, cl, scenario, variants
+
+LARGE_BLOCKS = {"form": False, "block_time_ms": 500, "payload_bytes": 100_000}
+
+
+@contextlib.contextmanager
+def lagging(s, node):
+    """Starts the cluster under its first node, and limits the links to `node` to a fifth of what the blocks need."""
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(len(s.c.nodes)))) as network:
+        s.begin()
+        s.c.nodes[0].ctl("transfer", s.c.nodes[0].name)
+        network.set_incoming(node.name, bytes_per_s=40_000)
+        cl.wait_for(lambda: node.status()["ready_reason"] == "log_lags", 60, f"the log of {node.name} to lag")
+        yield network
+        s.c.stop()
+
+
+@variants(sequencer=LARGE_BLOCKS, witness={**LARGE_BLOCKS, "kinds": {2: WitnessNode}})
+def a_voter_whose_log_lags_does_not_count(s):
+    """Every member says so, no command relies on it, and it counts again as soon as it has caught up."""
+    lead, follower, far = s.c.nodes
+    with lagging(s, far) as network:
+        for node in s.c.nodes:
+            assert far.name in wait_finding(node, "log_lags")["text"]
+        assert "only 2 of 3 voters" in wait_finding(follower, "quorum_at_risk")["text"]
+        assert "unhealthy" not in {finding["code"] for finding in json.loads(far.ctl("doctor", "--json", code=None))}
+        assert "Raft log lags" in far.ctl("wait-ready", "--timeout", "1", code=4)
+        with s.no_handover():
+            for command in ("drain", "demote", "remove"):
+                assert far.name in lead.ctl(command, follower.name, "--yes", code=1)
+            for target in ([far.name], [far.name, far.consensus_addr]):
+                assert "lags" in lead.ctl("transfer", *target, code=1)
+            network.heal()
+            far.ctl("wait-ready", "--timeout", "30")
+            assert "warning" not in lead.ctl("drain", follower.name)
+
+
+@scenario(**LARGE_BLOCKS)
+def a_voter_whose_log_lags_can_be_removed(s):
+    """The other two are a quorum without it."""
+    lead, _, far = s.c.nodes
+    with lagging(s, far), s.no_handover():
+        lead.ctl("remove", far.name, "--yes")
+        s.wait_moving(2)
+
+
+@scenario(**LARGE_BLOCKS)
+def a_voter_whose_log_lags_remains_a_failover_target(s):
+    """The leader dies, and the other follower cannot sequence. The new leader knows of the lag from the start."""
+    lead, follower, far = s.c.nodes
+    with lagging(s, far) as network:
+        follower.ctl("node", "stop", "--yes")
+        lead.kill_tree()
+        network.reset(far.name)  # The proxy would otherwise deliver the dead leader's messages for half a minute.
+        cl.wait_for(lambda: follower.status()["role"] == "leader", 30, "an election")
+        assert far.name in wait_finding(follower, "log_lags", timeout=8)["text"]
+        network.heal()
+        assert s.c.wait_sequencer(60) is far
+        s.wait_moving(2)
