@@ -118,6 +118,12 @@ def test_order():
     assert "d is not in the list" in rules.obstacle_to_restart(hosts[1], hosts, True)
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:], True)
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2], True)
+    hosts = cluster("ready", "ready", "paused")
+    status = json.loads(hosts[0].facts["status"])
+    status["servers"][2]["log_lag_ms"] = 10_001
+    hosts[0].facts["status"] = json.dumps(status)
+    assert "no majority without c" in rules.obstacle_to_restart(hosts[1], hosts, True), "a lagging voter was counted"
+    assert rules.obstacle_to_restart(hosts[2], hosts, True) == ""
     hosts = cluster("", "", DEAD)
     assert "no leader" in rules.obstacle_to_restart(hosts[1], hosts, True), "a voter was restarted during an election"
     hosts = cluster("ready", "ready", "ready")
