@@ -1,11 +1,8 @@
 """Compares the holes that the conductors report, as events and in their counter, with what was really not gossiped."""
-import contextlib
-import http.client
 import json
-import re
 import time
 
-from network import NO_ANSWER, SEQUENCERS, port, until
+from network import SEQUENCERS, metrics, until
 
 REPORT_MAX_S = 10
 
@@ -22,13 +19,8 @@ def describe(heights):
 
 def read_counter(n):
     """None if the conductor is down."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port("con_metrics", n), timeout=5)) as connection:
-        try:
-            connection.request("GET", "/metrics")
-            text = connection.getresponse().read().decode()
-        except NO_ANSWER:
-            return None
-    return int(re.search(r"^op_conductor_holes_total\S* (\d+)", text, re.M)[1])
+    page = metrics(n)
+    return None if page is None else round(page["op_conductor_holes_total"])
 
 
 class HoleReports:

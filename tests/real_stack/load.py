@@ -29,9 +29,10 @@ def submit(n, transactions):
 class Load:
     """Sends a block's worth of transactions to every sequencer in each block time, while the context lasts."""
 
-    def __init__(self, block_time, transfers):
+    def __init__(self, block_time, transfers, calldata_bytes=CALLDATA_BYTES):
         self.block_time = block_time
         self.transfers = transfers  # in each block
+        self.calldata_bytes = calldata_bytes
         self.ended = threading.Event()
         self.sender = threading.Thread(target=self.keep_sending, daemon=True)
         self.sent = 0
@@ -56,16 +57,17 @@ class Load:
 
     def next_block(self):
         """L1's client computes the hashes, because Keccak in Python would take several block times."""
-        unsigned = [self.next_fields(size_bytes) for size_bytes in (*CALLDATA_BYTES, *[0] * self.transfers)]
+        unsigned = [self.next_fields(size_bytes) for size_bytes in (*self.calldata_bytes, *[0] * self.transfers)]
         digests = call_each("l1", 0, "web3_sha3", ["0x02" + keys.rlp(fields).hex() for _, fields in unsigned])
         return ["0x02" + keys.rlp([*fields, *keys.sign(key, bytes.fromhex(digest[2:]), SIGNATURE_K)]).hex()
                 for (key, fields), digest in zip(unsigned, digests)]
 
     def keep_sending(self):
         due = time.monotonic()
+        backlog_max = BACKLOG_MAX_BLOCKS * (self.transfers + len(self.calldata_bytes))
         while not self.ended.is_set():
             due += self.block_time
-            if statistics.median(map(pending, SEQUENCERS)) < BACKLOG_MAX_BLOCKS * self.transfers:
+            if statistics.median(map(pending, SEQUENCERS)) < backlog_max:
                 transactions = self.next_block()
                 for n in SEQUENCERS:
                     in_background(submit, n, transactions)

@@ -1,10 +1,12 @@
 """The stack's own network: a namespace with only loopback, the ports in it, and calls to them."""
+import contextlib
 import ctypes
 import fcntl
 import http.client
 import json
 import os
 import pathlib
+import re
 import socket
 import struct
 import time
@@ -23,6 +25,7 @@ NODES_PER_RANGE, RANGE_PORTS = 5, 1000  # PORTS has room for five nodes, so each
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SIOCSIFFLAGS, SIOCSIFADDR, IFF_UP = 0x8914, 0x8916, 1
 NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
+peer_hosts = {}  # distant_hosts.py enters the address of each node that has a host of its own.
 
 
 def isolate():
@@ -46,6 +49,11 @@ def add_address(number, address):
 
 def port(what, n=0):
     return FIRST_PORT + n // NODES_PER_RANGE * RANGE_PORTS + PORTS[what] + n % NODES_PER_RANGE
+
+
+def peer_host(n):
+    """Returns the address at which the other nodes reach this node's Raft and P2P ports."""
+    return peer_hosts.get(n, "127.0.0.1")
 
 
 def url(what, n=0, login="", scheme="http"):
@@ -88,6 +96,20 @@ def ask(*args, **options):
         return call(*args, **options)
     except NO_ANSWER:
         return None
+
+
+def metrics(n):
+    """Returns a conductor's metrics by name, each summed over its labels, or None if the conductor is down."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port("con_metrics", n), timeout=5)) as connection:
+        try:
+            connection.request("GET", "/metrics")
+            text = connection.getresponse().read().decode()
+        except NO_ANSWER:
+            return None
+    sums = {}
+    for name, value in re.findall(r"^(\w+)(?:{.*})? (\S+)$", text, re.M):
+        sums[name] = sums.get(name, 0) + float(value)
+    return sums
 
 
 def block(what, n, number="latest", full=False):

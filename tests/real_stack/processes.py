@@ -37,6 +37,7 @@ class Processes:
     def __init__(self, commands):
         self.commands = commands
         self.started = {}  # part -> Popen
+        self.enter = lambda what, n: []  # This returns the prefix that runs a part in another network namespace.
 
     def owner(self, what, n):
         return ("con" if what == "node" and self.commands.is_managed(n) else what), n
@@ -62,7 +63,8 @@ class Processes:
         if self.owner(what, n) != (what, n) or self.pids(what, n):
             return
         # The kernel ends it if the runner is killed.
-        command = ["setpriv", "--pdeathsig=KILL", *shlex.split(getattr(self.commands, what)(n, *extra))]
+        command = ["setpriv", "--pdeathsig=KILL", *self.enter(what, n),
+                   *shlex.split(getattr(self.commands, what)(n, *extra))]
         with open(self.log_path(what, n), "ab") as log:
             self.started[what, n] = subprocess.Popen(command, cwd=self.commands.dir, stdin=subprocess.DEVNULL,
                                                      stdout=log, stderr=log, start_new_session=True,
