@@ -58,6 +58,12 @@ def allowed_skips():
     return {Skip(row["test"], row["text"]): row["reason"] for row in rows}
 
 
+def find_allowance(skip):
+    """Returns why CI accepts this skip, or None. An entry for a Python file covers all its tests."""
+    allowed = allowed_skips()
+    return allowed.get(skip) or allowed.get(Skip(skip.test.partition("::")[0], skip.text))
+
+
 def started_cases(result):
     return [name for word, name in CMOCKA_LINE.findall(result.output) if word == "RUN"]
 

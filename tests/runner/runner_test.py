@@ -172,6 +172,12 @@ class RunnerTest(unittest.TestCase):
         self.write("live.sh", "echo skipped: no root; exit 77")
         self.expect(1, RUN + CHECK, ".ci/run")
 
+    def test_a_listed_file_covers_its_tests(self):
+        self.write("tests/allowed_skips.toml",
+                   '[[skip]]\ntest = "tests/new_suite/more.py"\ntext = "no tool"\nreason = "It is rare"')
+        self.write("tests/new_suite/more.py", "import pytest\ndef test_skips(): pytest.skip('no tool')\n")
+        self.assertIn("It is rare", self.expect(0, [], "tests/run", "tests/new_suite/more.py"))
+
     def test_a_leftover_process_fails_its_test(self):
         self.write("tests/new_suite/more.py",
                    "import os\ndef test_leaks(): os.system('setsid sleep 200 & echo $! > pid')\n"

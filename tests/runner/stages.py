@@ -82,7 +82,7 @@ def check_skips(result):
     """Prints each skip. If the variable CI is set, one that is not on the list of allowed skips is a problem."""
     for skip in sorted(results.find_skips(result)):
         report(f"skipped in {skip.test}: {skip.text}")
-        if reason := results.allowed_skips().get(skip):
+        if reason := results.find_allowance(skip):
             write(f"   This skip is allowed. {reason}")
         elif os.environ.get("CI"):
             yield (f"CI must not skip {skip.test} ({skip.text}). Provide what it needs, or list the skip in "
