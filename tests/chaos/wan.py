@@ -14,6 +14,7 @@ ClusterNetwork does the same for the consensus traffic of a test cluster.
 import collections
 import contextlib
 import dataclasses
+import functools
 import itertools
 import os
 import pathlib
@@ -37,18 +38,21 @@ ANSWER_TIMEOUT_S = 30
 Counts = collections.namedtuple("Counts", "packets bytes lost overflowed")
 
 
+@functools.cache
 def missing():
     """Returns why this machine cannot run the network, or None if it can."""
-    if os.geteuid() != 0:
-        return "the packet network needs root"
-    if not os.path.exists("/dev/net/tun"):
-        return "the packet network needs /dev/net/tun"
-    absent = [tool for tool in ("ip", "ss", "nft", "nsenter", "unshare") if not shutil.which(tool)]
-    return f"the packet network needs {', '.join(absent)}" if absent else None
+    if absent := [tool for tool in ("ip", "ss", "nft", "nsenter", "unshare") if not shutil.which(tool)]:
+        return f"the packet network needs {', '.join(absent)}"
+    probe = subprocess.run(["unshare", "--net", "true"], capture_output=True, timeout=ANSWER_TIMEOUT_S, check=False)
+    if os.geteuid() != 0 or probe.returncode != 0 or not os.path.exists("/dev/net/tun"):
+        return "the packet network needs root, network namespaces and /dev/net/tun"
+    return None
 
 
 def kernel_has_bbr():
-    return "bbr" in pathlib.Path("/proc/sys/net/ipv4/tcp_available_congestion_control").read_text().split()
+    """Older kernels list their algorithms only in the machine's first network namespace."""
+    algorithms = pathlib.Path("/proc/sys/net/ipv4/tcp_available_congestion_control")
+    return algorithms.exists() and "bbr" in algorithms.read_text().split()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -144,6 +148,8 @@ class Network:
         A packet takes half of `rtt_ms`, give or take `jitter_ms`, and never overtakes another. `loss` is the share of
         packets that are dropped at random, so 1 cuts the link. `mbit` limits the rate in Mbit/s, with a buffer of
         100 ms, and 0 means no limit.
+
+        Set the round trip before the hosts connect, because TCP remembers the shortest one for minutes.
         """
         for source, target in (a, b), (b, a):
             self.ask("link", self.find_host(source).index, self.find_host(target).index, rtt_ms / 2, jitter_ms, loss,

@@ -6,6 +6,7 @@ import inspect
 import pytest
 
 import scene
+import wan
 
 
 def pytest_pycollect_makeitem(collector, obj):
@@ -26,7 +27,12 @@ def make_item(collector, entry, suffix=""):
 
     functools.update_wrapper(test, entry.play)  # This copies the markers and the docstring.
     del test.__wrapped__  # Otherwise pytest would look for a fixture that is named like the scenario's parameter.
-    return pytest.Function.from_parent(collector, name=entry.name + suffix, callobj=test)
+    item = pytest.Function.from_parent(collector, name=entry.name + suffix, callobj=test)
+    if entry.options.get("links") is not None:
+        # The packet network moves its caller into another namespace, so the scenario needs a process of its own.
+        item.add_marker(pytest.mark.namespaces("net"))
+        item.add_marker(pytest.mark.skipif(wan.missing() is not None, reason=wan.missing() or ""))
+    return item
 
 
 def copy_for_client(collector, entry, like):

@@ -9,8 +9,10 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/integration"))
+sys.path.append(str(ROOT / "tests/chaos"))
 from support import cl, wall_ms
 import preload
+import wan
 from clusters import check_logs, finish
 from outside import OutsideNode
 
@@ -69,7 +71,7 @@ class WitnessNode(cl.Node):
 
     def command(self, bootstrap=False, extra=(), sim_extra=()):
         whole = super().command(bootstrap, extra, sim_extra)
-        own = whole[:whole.index("--")]
+        own = whole[:whole.index("--", len(self.enter))]
         return [a for a in own if not a.startswith(("--node.", "--execution.", "--healthcheck."))] + ["--raft.witness"]
 
 
@@ -80,11 +82,14 @@ class Scene:
     kinds: {index: class of the node}; clock_shift_s: {index: seconds} by which its conductor's wall clock is off;
     l1_rpc: the conductors get --l1.rpc; sim: more flags for all op-node simulators; like: the client that they are
     like; engine_rpc: the conductors get --engine.rpc.
+
+    With links={…}, consensus traffic crosses the packet network, and each link begins with these arguments of
+    wan.Network.set_link. `network` then is that wan.ClusterNetwork. With has_bbr=False, its hosts have only CUBIC.
     """
 
     def __init__(self, bin_dir, name, directory, nodes=3, block_time_ms=200, payload_bytes=2_000, form=True, flags=(),
                  node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=(),
-                 like=cl.LIKES[0], engine_rpc=False):
+                 like=cl.LIKES[0], engine_rpc=False, links=None, has_bbr=True):
         self.name = name
         self.c = cl.Cluster(directory, nodes=nodes, bin_dir=bin_dir, block_time_ms=block_time_ms,
                             payload_bytes=payload_bytes, l1_rpc=l1_rpc, sim_extra=sim, like=like)
@@ -98,9 +103,20 @@ class Scene:
         self.node_sim = {i: list(v) for i, v in (node_sim or {}).items()}
         self.clock_shift_s = clock_shift_s or {}
         self.form = form
+        self.links, self.has_bbr, self.network = links, has_bbr, None
         self.costs = []  # one dict per measured fault
 
     # ---- life ----
+
+    @contextlib.contextmanager
+    def connected(self):
+        """Provides the packet network, if the scenario has asked for it."""
+        if self.links is None:
+            yield
+            return
+        with wan.ClusterNetwork(self.c, self.c.bin_dir.parent, self.has_bbr) as self.network:
+            self.network.set_all_links(**self.links)
+            yield
 
     def start(self, node, bootstrap=False):
         if node.index in self.clock_shift_s and not node.preloaded:
@@ -330,7 +346,7 @@ class Scene:
 def play(entry, clusters, like=cl.LIKES[0]):
     """Runs one scenario, and raises if the outcome is wrong. `like` counts for a scenario that names no client itself."""
     scene = Scene(clusters.bin_dir, entry.name, clusters.directory(), **{"like": like, **entry.options})
-    with clusters.managing(scene.c):
+    with scene.connected(), clusters.managing(scene.c):
         if scene.form:
             scene.begin()
         entry.play(scene)
