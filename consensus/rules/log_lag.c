@@ -4,9 +4,8 @@
 
 #include <stddef.h>
 
-#define SAMPLE_PERIOD_MS LIMIT_REPORT_INTERVAL_MS
-
-_Static_assert(COMMIT_TIMES_MAX / 2 * SAMPLE_PERIOD_MS > 2 * LIMIT_LOG_LAG_MS, "no sample near the limit is dropped");
+_Static_assert(COMMIT_TIMES_MAX / 2 * LIMIT_REPORT_INTERVAL_MS > 2 * LIMIT_LOG_LAG_MS,
+               "no sample near the limit is dropped");
 
 /* Drops every second sample of the older half. */
 static void make_room(struct commit_times *t)
@@ -21,7 +20,7 @@ static void make_room(struct commit_times *t)
 void log_lag_note_commit(struct commit_times *t, uint64_t commit_index, uint64_t now_ms)
 {
     const struct commit_time *last = t->count > 0 ? &t->samples[t->count - 1] : NULL;
-    if (last != NULL && (commit_index <= last->index || now_ms < last->at_ms + SAMPLE_PERIOD_MS))
+    if (last != NULL && (commit_index <= last->index || now_ms < last->at_ms + LIMIT_REPORT_INTERVAL_MS))
         return;
     if (t->count == COMMIT_TIMES_MAX)
         make_room(t);

@@ -2,8 +2,6 @@
 
 #include "shared/base/time_limits.h"
 
-#define RECENT_MS 30000
-
 void slow_commits_note(struct slow_commits *s, uint64_t term, uint64_t took_ms, uint64_t now_ms)
 {
     if (took_ms <= LIMIT_SLOW_COMMIT_MS)
@@ -14,5 +12,7 @@ void slow_commits_note(struct slow_commits *s, uint64_t term, uint64_t took_ms, 
 
 uint64_t slow_commits_find_ms(const struct slow_commits *s, uint64_t term, uint64_t now_ms)
 {
-    return s->term == term && s->prior_ended_ms != 0 && now_ms - s->prior_ended_ms < RECENT_MS ? s->took_ms : 0;
+    return s->term == term && s->prior_ended_ms != 0 && now_ms - s->prior_ended_ms < LIMIT_SLOW_COMMIT_AGE_MS
+               ? s->took_ms
+               : 0;
 }
