@@ -53,6 +53,8 @@ const char *stale_view_find_cause(const struct conductor_status *s)
         return NULL;
     if (s->readiness == READY_DISK_HANGS)
         return "its disk hangs";
+    if (member_log_lags(s->self))
+        return "its Raft log lags";
     if (cannot_be_dialled(s))
         return "the other voters answer it, but do not connect to it";
     if (cannot_dial(s))
@@ -71,7 +73,11 @@ bool stale_view_check(struct doctor_report *r, const struct conductor_status *s)
         "of this node's --raft.storage.dir";
     if (cause == NULL)
         return false;
-    if (s->disk_ms <= LIMIT_RESPONSE_MS)
+    if (s->disk_ms <= LIMIT_RESPONSE_MS && member_log_lags(s->self))
+        snprintf(fix, sizeof fix,
+                 "run conductorctl doctor on another member before you act on any of them. The finding log_lags says "
+                 "what to do about this node");
+    else if (s->disk_ms <= LIMIT_RESPONSE_MS)
         snprintf(fix, sizeof fix,
                  "run conductorctl doctor on another member before you act on any of them. Check this node's network "
                  "and firewall: the members must reach its consensus port at %.200s, and it theirs. If its address has "
