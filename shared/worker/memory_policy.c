@@ -25,7 +25,7 @@ void memory_forbid_dumps(void)
 
 static bool is_essential(const char *path)
 {
-    static const char *const prefixes[] = {"ld-", "libc.", "libuv.", "libraft.", "libcurl.", "libcjson."};
+    static const char *const prefixes[] = {"ld-", "ld.", "libc.", "libuv.", "libraft.", "libcurl.", "libcjson."};
     const char *slash = strrchr(path, '/');
     const char *name = slash != NULL ? slash + 1 : path;
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
