@@ -79,7 +79,7 @@ set_target_properties(delay-line PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BIN
 # All that the Python tests run. tests/mutants builds this instead of the unit tests.
 add_custom_target(programs DEPENDS op-conductor op-conductor-consensus op-conductor-healthd op-conductor-rpcd
                   op-conductor-relay conductorctl op-node-sim print-env-file older-kernel captured-consensus
-                  captured-healthd captured-rpcd captured-relay set-socket-option)
+                  captured-healthd captured-rpcd captured-relay set-socket-option set-io-priority)
 if(BUILD_TESTING)
   add_custom_target(simulators) # what the seeded simulator campaigns need
   foreach(dir static model raft_simulator conductor_simulator unit/shared unit/consensus unit/supervisor unit/healthd
@@ -90,8 +90,9 @@ if(BUILD_TESTING)
   endforeach()
   add_test(NAME static.runbooks COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/real_stack/runbooks_test.py)
   add_test(NAME static.comparison COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/real_stack/comparison_test.py)
+  add_test(NAME static.soak_verdict COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/soak/verdict_test.py)
   add_test(NAME static.vm_pages COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/vm/pages.py)
-  set_tests_properties(static.runbooks static.comparison static.vm_pages PROPERTIES LABELS linters)
+  set_tests_properties(static.runbooks static.comparison static.soak_verdict static.vm_pages PROPERTIES LABELS linters)
   add_test(NAME runner.commands COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/runner/runner_test.py)
   set_tests_properties(runner.commands PROPERTIES TIMEOUT 600 COST 30 LABELS live)
   foreach(dir chaos op_node_simulator contract bench)

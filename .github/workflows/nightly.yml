@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        campaign: [seeds, mutations, fuzzing, tests]
+        campaign: [seeds, mutations, fuzzing, tests, soak]
     steps:
       - name: Install what the checkout needs
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
@@ -60,6 +60,22 @@ jobs:
             build/test-results
             /tmp/op-conductor-test-*/*/op-*.log
             /tmp/op-conductor-test-*/*/journal.jsonl
+
+      - name: Check that a cluster stays flat for two hours
+        if: matrix.campaign == 'soak'
+        run: |
+          cmake --preset release
+          cmake --build --preset release
+          tests/soak/run /tmp/soak
+      - name: Keep the samples and the logs
+        if: failure() && matrix.campaign == 'soak'
+        uses: actions/upload-artifact@v7
+        with:
+          name: soak
+          path: |
+            /tmp/soak/samples.jsonl
+            /tmp/soak/*/op-conductor.log
+            /tmp/soak/*/journal.jsonl
 
       - name: Restore the corpus of earlier nights
         if: matrix.campaign == 'fuzzing'

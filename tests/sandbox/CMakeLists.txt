@@ -8,6 +8,10 @@ foreach(worker consensus healthd rpcd relay)
                         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/captured)
 endforeach()
 
-add_executable(set-socket-option set_socket_option.c)
-target_link_libraries(set-socket-option PRIVATE oc_sandbox)
-set_target_properties(set-socket-option PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+# Each of these makes one system call in the sandbox.
+foreach(program set-socket-option set-io-priority)
+  string(REPLACE - _ source ${program}.c)
+  add_executable(${program} ${source})
+  target_link_libraries(${program} PRIVATE oc_sandbox)
+  set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+endforeach()

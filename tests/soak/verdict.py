@@ -1,0 +1,125 @@
+"""Decides from the records of a run whether it has passed. The functions read no files and start nothing.
+
+Some resources form a sawtooth: the memory of consensus and the disk usage grow with each block, and fall when a log
+segment is deleted. A line through all samples would then depend on where in a tooth the run ends. The verdict
+therefore splits the time after the warm-up into windows that are longer than a tooth, and fits a line through the
+lowest value of each window. A leak raises these troughs, whereas a tooth or a burst of work does not.
+"""
+import collections
+import itertools
+import statistics
+
+WARM_UP_SHARE = 0.25  # Caches, rings and pools fill during this part of the run.
+WINDOWS = 6
+WINDOW_SAMPLES_MIN = 10
+# The most that the troughs may grow in an hour.
+PROCESS_LIMITS = {"memory_kb": 500, "descriptors": 2, "threads": 1, "mappings": 10}
+NODE_LIMITS = {"disk_mb": 20, "files": 2, "metric_series": 10}
+EXCLUDED_LEAK_KB = 1000  # A run that passes proves that consensus leaks less than this in an hour.
+SUPERVISOR = "op-conductor"
+WORKERS = ("consensus", "healthd", "rpcd")
+ACTIONS = ("transfer", "reload", "kill_worker", "add_and_remove_member", "restart_op_node")
+WORK_SHARE_MIN = 0.8  # A cluster that made fewer of its blocks, or completed fewer of its actions, proves too little.
+
+
+def find_troughs(series, seconds):
+    """Returns the lowest point of each window, or None if a window has too few points. A point is (seconds, value)."""
+    begin = seconds * WARM_UP_SHARE
+    edges = [begin + (seconds - begin) * i / WINDOWS for i in range(WINDOWS + 1)]
+    windows = [[point for point in series if start < point[0] <= end] for start, end in zip(edges, edges[1:])]
+    if any(len(window) < WINDOW_SAMPLES_MIN for window in windows):
+        return None
+    return [min(window, key=lambda point: point[1]) for window in windows]
+
+
+def growth_per_hour(troughs):
+    """Returns the median slope of all pairs (the Theil-Sen estimator), which a single outlier does not move."""
+    return 3600 * statistics.median((b[1] - a[1]) / (b[0] - a[0]) for a, b in itertools.combinations(troughs, 2))
+
+
+def judge_series(name, series, seconds, limit, excluded_leak=None):
+    """Returns a line for the report, and a failure or None."""
+    troughs = find_troughs(series, seconds)
+    if troughs is None:
+        return f"{name:40} too few samples", f"{name} has too few samples"
+    growth = growth_per_hour(troughs)
+    line = f"{name:40} {growth:+8.1f} {limit:6}   " + " ".join(f"{value:g}" for _, value in troughs)
+    if growth > limit:
+        return line, f"{name} grows by {growth:.1f} an hour, and the limit is {limit}"
+    if excluded_leak is not None and growth + excluded_leak <= limit:
+        return line, f"{name} falls by {-growth:.1f} an hour, which could hide a leak of {excluded_leak} an hour"
+    return line, None
+
+
+def judge_resources(samples, never_killed, seconds):
+    """Yields the results of judge_series for each node, and for the processes that live as long as the run."""
+    for node in samples[0]["nodes"]:
+        values = [(sample["t"], sample["nodes"][node]) for sample in samples]
+        for resource, limit in NODE_LIMITS.items():
+            series = [(t, of_node[resource]) for t, of_node in values if resource in of_node]
+            yield judge_series(f"{node} {resource}", series, seconds, limit)
+        for process in (SUPERVISOR, *WORKERS) if node in never_killed else (SUPERVISOR,):
+            lives = [(t, of_node["processes"][process]) for t, of_node in values if process in of_node["processes"]]
+            for resource, limit in PROCESS_LIMITS.items():
+                excluded_leak = EXCLUDED_LEAK_KB if (process, resource) == ("consensus", "memory_kb") else None
+                series = [(t, of_process[resource]) for t, of_process in lives]
+                yield judge_series(f"{node} {process} {resource}", series, seconds, limit, excluded_leak)
+
+
+def find_deaths(samples, actions, ends):
+    """Compares the kills with the restarts that each supervisor counts, so that no death between samples is missed."""
+    kills = collections.Counter(tuple(action["killed"]) for action in actions if "killed" in action)
+    restarts = {(node, child): count for sample in samples for node, of_node in sample["nodes"].items()
+                for child, count in of_node.get("restarts", {}).items()}
+    for (node, child), count in restarts.items():
+        if count > kills[node, child]:
+            yield f"{child} of {node} was restarted {count} times, but killed only {kills[node, child]} times"
+    yield from (action["death"] for action in actions if "death" in action)
+    for end in ends:
+        yield from (f"{node} exited with code {code}" for node, code in end["exit_codes"].items() if code != 0)
+
+
+def judge_chain(acknowledged, expected_blocks):
+    """Returns the number of heights that have an acknowledged block, and the failures."""
+    hashes, forked = {}, set()
+    for height, block_hash in acknowledged:
+        if hashes.setdefault(height, block_hash) != block_hash:
+            forked.add(height)
+    failures = [f"{len(forked)} heights have two acknowledged blocks, first {min(forked)}"] if forked else []
+    if len(hashes) < WORK_SHARE_MIN * expected_blocks:
+        failures.append(f"only {len(hashes)} of {expected_blocks:.0f} blocks were acknowledged")
+    return len(hashes), failures
+
+
+def count_cores(samples, seconds):
+    cpu_s = {process["pid"]: process["cpu_s"] for sample in samples for of_node in sample["nodes"].values()
+             for process in of_node["processes"].values()}
+    return sum(cpu_s.values()) / seconds
+
+
+def judge(records, acknowledged):
+    """Returns the lines of the report, and the failures."""
+    begins, samples, actions, ends = ([r for r in records if r["kind"] == kind]
+                                      for kind in ("begin", "sample", "action", "end"))
+    if not samples:
+        return [], ["the run has no samples"]
+    settings, seconds = begins[0], samples[-1]["t"]
+    blocks, failures = judge_chain(acknowledged, seconds * 1000 / settings["block_time_ms"])
+    failures += find_deaths(samples, actions, ends)
+    if not ends:
+        failures.append("the run has not reached its end")
+    loads = [sample["load"] for sample in samples]
+    lines = [f"{seconds / 60:.0f} minutes, {blocks} blocks of {settings['payload_bytes']} bytes every "
+             f"{settings['block_time_ms']} ms, {count_cores(samples, seconds):.2f} cores for the nodes, and a load of "
+             f"{statistics.median(loads):.1f} at the median and {max(loads):.1f} at most"]
+    for name in ACTIONS:
+        successes = ["error" not in action for action in actions if action["name"] == name]
+        lines.append(f"{name}: {sum(successes)} of {len(successes)} succeeded")
+        if not successes or sum(successes) < WORK_SHARE_MIN * len(successes):
+            failures.append(f"{name} succeeded only {sum(successes)} of {len(successes)} times")
+    lines.append(f"{'resource':40} {'per hour':>8} {'limit':>6}   troughs")
+    for line, failure in judge_resources(samples, settings["never_killed"], seconds):
+        lines.append(line)
+        if failure:
+            failures.append(failure)
+    return lines, failures
