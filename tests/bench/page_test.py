@@ -56,9 +56,18 @@ class PageTest(unittest.TestCase):
     def test_ratios_pair_the_rounds_and_have_a_direction(self):
         relay = "flashblock of 4 KiB to 100 clients"
         page = self.write([1, 2, 4], others=[("peer: commit json 100 KB p50", [9, 30, 32]),
+                                             ("conductor_leader, 64 connections", [6]), ("nginx, 64 connections", [10]),
                                              (f"{relay} p99", [2.4]), (f"{relay}, bare sends p99", [2])])[1]
-        self.assertIn("| 30 ms | 2.0 ms | **9.00** | at least 10 |", page)
+        self.assertIn("| 30 ms | 2.0 ms | 9.00 |", page)
+        self.assertIn("| **0.60** | at least 0.7 |", page)
         self.assertIn("| 2.4 ms | 2.0 ms | 1.20 | at most 1.3 |", page)
+
+    def test_a_commit_is_judged_by_the_bare_path_and_the_previous_release(self):
+        _, page, method = self.write([2], others=[("floor commit 100 KB p50", [1]),
+                                                  ("this release: commit json 1 MB p50", [11]),
+                                                  ("previous release: commit json 1 MB p50", [10])])
+        self.assertIn("| 1.0 ms | **2.00** | at most 1.7 |", method)
+        self.assertIn("| 1 MB | 11 ms | 10 ms | **1.10** | at most 1.05 |", page + method)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,10 @@
 """Measures another op-conductor beside ours. It uses only what both have: flags, the public RPC, signals, and op-nodes
 that run on their own."""
+import contextlib
 import functools
+import itertools
 import json
+import shutil
 import subprocess
 import time
 
@@ -9,7 +12,7 @@ import failover
 import outside
 import traffic
 from commits import add_latency, counts
-from report import TIMES_GO
+from report import COMPARED_SIZES
 from tools import SIZES, Floors, begin_load, cl, cpu_seconds, finish_load, percentile, pss_mb
 
 SIDES = ("ours", "peer")
@@ -99,6 +102,18 @@ class EitherCluster(cl.Cluster):
             n.stop_op_node()
 
 
+def stop_chain(cluster):
+    """Begins the chain of a cluster that has --paused, and hands it over to commit_load. Returns the head."""
+    first = cluster.begin_chain()
+    # Ours takes no blocks from commit_load while its cluster is new. A resume, and a block after it, end that.
+    cl.wait_for(lambda: cl.try_resume(first), START_S, f"{first.name} to resume")
+    wait_built(first, first.node_call("sim_status")["head"] + 2)
+    first.call("conductor_pause")
+    first.node_call("admin_stopSequencer")
+    head = first.node_call("optimism_syncStatus")["unsafe_l2"]
+    return head["number"], head["hash"]
+
+
 class Paused:
     """A paused cluster. Its blocks come from commit_load."""
 
@@ -106,17 +121,10 @@ class Paused:
         self.name, self.bench = name, bench
         self.cluster = EitherCluster(executable, directory, bench.parent / "bin", flags=["--paused"])
         try:
-            first = self.cluster.begin_chain()
-            # Ours takes no blocks from commit_load while its cluster is new. A resume, and a block after it, end that.
-            cl.wait_for(lambda: cl.try_resume(first), START_S, f"{first.name} to resume")
-            wait_built(first, first.node_call("sim_status")["head"] + 2)
-            first.call("conductor_pause")
-            first.node_call("admin_stopSequencer")
-            head = first.node_call("optimism_syncStatus")["unsafe_l2"]
+            self.head = stop_chain(self.cluster)
         except BaseException:  # nobody else has this cluster yet
             self.cluster.destroy()
             raise
-        self.head = head["number"], head["hash"]
 
     def commit(self, size, count):
         process = begin_load(self.bench, self.cluster.wait_leader().rpc_port, "json", size, count, 2, self.head)
@@ -136,13 +144,13 @@ def commit_rounds(figures, bench, directory, executables, quick, only_commits):
             sides.append(Paused(name, executables[name], bench, directory / f"{name}-paused"))
         for turn in range(2 if quick else 6):
             for label, count in counts(quick).items():
-                is_wanted = label in TIMES_GO if only_commits else SIZES[label] <= SIZE_MAX
+                is_wanted = label in COMPARED_SIZES if only_commits else SIZES[label] <= SIZE_MAX
                 # They take turns: small commits right after large ones are a tenth slower.
                 for side in sides[::-1 if turn % 2 else 1] if is_wanted else ():
                     before, _ = side.cost()
                     add_latency(figures, f"{side.name}: commit json {label}", side.commit(SIZES[label], count))
                     figures.add(f"{side.name}: CPU of three per commit json {label}", 1000 * (side.cost()[0] - before) / count, "ms")
-                if label in TIMES_GO:
+                if label in COMPARED_SIZES:
                     bare = Floors(bench, directory).commit(SIZES[label], count, 2)
                     figures.add(f"floor commit {label} p50", percentile(bare, 0.5) / 1000, "ms")
             for side in () if only_commits else sides:
@@ -156,6 +164,25 @@ def commit_rounds(figures, bench, directory, executables, quick, only_commits):
     finally:
         for side in sides:
             side.cluster.destroy()
+
+
+def release_rounds(figures, bench, directory, previous, quick):
+    """Compares our commits with those of the previous release's build.
+
+    The difference is small, and one cluster can be a few percent faster than another of the same build for its whole
+    life. So the rounds are spread over several pairs of clusters.
+    """
+    executables = [("this release", bench.parent / "bin/op-conductor"), ("previous release", previous / "bin/op-conductor")]
+    for pair in range(1 if quick else 4):
+        with contextlib.ExitStack() as stack:
+            sides = []
+            for name, executable in executables[::-1 if pair % 2 else 1]:
+                sides.append(Paused(name, executable, bench, directory / f"{name.split()[0]}-release"))
+                stack.callback(shutil.rmtree, sides[-1].cluster.dir, ignore_errors=True)
+                stack.callback(sides[-1].cluster.destroy)
+            for turn, (label, count) in itertools.product(range(6), counts(quick, COMPARED_SIZES).items()):
+                for side in sides[::-1 if turn % 2 else 1]:
+                    add_latency(figures, f"{side.name}: commit json {label}", side.commit(SIZES[label], count // 2))
 
 
 def node_kill(lead):

@@ -26,7 +26,12 @@ ABSOLUTE = [
     ("CPU of an idle follower, 1 s blocks", "idle: follower all CPU", 0.5, "<"),
     ("disk of a node without its kept blocks (4 segments)", "disk of one node after the load", 4 * 64 + 2, "<"),
 ]
-TIMES_GO = {"10 KB": 5, "100 KB": 10, "1 MB": 15}
+COMPARED_SIZES = ("10 KB", "100 KB", "1 MB")
+TIMES_BARE_PATH = 1.7
+# A commit must be no slower than in the previous release. The 5 % allow for the noise between two clusters of one build.
+TIMES_PREVIOUS_RELEASE = 1.05
+# The median commit between regions, in round trips of 50 ms. tests/bench/distances checks it.
+ROUND_TRIPS = {"100 KB": 1.6, "1 MB": 2}
 # Figure: the reference that is measured in the same round, and the limit for figure / reference.
 RELATIVE = {
     "conductor_leader, 64 connections": ("nginx, 64 connections", 0.7, ">"),
@@ -34,7 +39,9 @@ RELATIVE = {
     "rpcd CPU per 1 MB json commit": ("CPU for only receiving a 1 MB json commit", 2, "<"),
     **{f"flashblock of {kib} KiB to 100 clients p99": (f"flashblock of {kib} KiB to 100 clients, bare sends p99", 1.3, "<")
        for kib in (4, 33, 200)},
-    **{f"peer: commit json {size} p50": (f"ours: commit json {size} p50", times, ">") for size, times in TIMES_GO.items()},
+    **{f"ours: commit json {size} p50": (f"floor commit {size} p50", TIMES_BARE_PATH, "<") for size in COMPARED_SIZES},
+    **{f"this release: commit json {size} p50": (f"previous release: commit json {size} p50", TIMES_PREVIOUS_RELEASE, "<")
+       for size in COMPARED_SIZES},
 }
 
 
@@ -145,8 +152,7 @@ def render_beside(figures, about, version):
         spreads = (f"{low:.4g} - {high:.4g}" for low, high in (figures.spread(name), figures.spread(other)))
         rows.append((what, *(f"{v:.4g}" for v in values), figures.units[name],
                      f"{values[1] / values[0]:.2f}" if values[0] else "-", *spreads))
-    budget = ", ".join(f"{times} at {size}" for size, times in TIMES_GO.items())
-    return title(about) + f"\n\nBudget for a commit's p50, Go op-conductor / ours: {budget}\n\nOurs beside {version}, medians\n\n" + table(
+    return f"{title(about)}\n\n{measured_budgets_table(figures)}\n\nOurs beside {version}, medians\n\n" + table(
         ("figure", "ours", "peer", "unit", "peer / ours", "rounds of ours", "rounds of the peer"), rows)
 
 
@@ -164,10 +170,13 @@ def render_kept(figures, about):
                         rest_table(figures)])
 
 
-def render_chain(figures, about):
+def measured_budgets_table(figures):
     rows = [row for row in verdicts(figures) if row[3] != "not measured"]
-    return "\n\n".join([title(about), table(("what", "measured", "budget", "", "lowest - highest"), rows),
-                        rest_table(figures)])
+    return table(("what", "measured", "budget", "", "lowest - highest"), rows)
+
+
+def render_chain(figures, about):
+    return "\n\n".join([title(about), measured_budgets_table(figures), rest_table(figures)])
 
 
 def compare(figures, path):
