@@ -1,7 +1,7 @@
 /* Commits blocks to a conductor, one after the other over one connection. For each it prints how many microseconds
  * passed from the first byte sent to the whole answer, and the wall clock at the end in milliseconds.
  *
- *   commit_load PORT json|ssz BYTES COUNT GAP_MS NUMBER HASH
+ *   commit_load [ADDRESS:]PORT json|ssz BYTES COUNT GAP_MS NUMBER HASH
  *
  * NUMBER and HASH are those of the present head. The last line is "head NUMBER HASH" of the new one.
  */
@@ -36,10 +36,18 @@ struct request {
     char *json; /* malloc'd */
 };
 
-static int dial(uint16_t port)
+static int dial(char *endpoint)
 {
-    struct sockaddr_in a = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
+    struct sockaddr_in a = {.sin_family = AF_INET, .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
+    char *colon = strchr(endpoint, ':');
+    if (colon != NULL) {
+        *colon = '\0';
+        if (inet_pton(AF_INET, endpoint, &a.sin_addr) != 1) {
+            errno = EINVAL;
+            return -1;
+        }
+    }
+    a.sin_port = htons((uint16_t)strtoul(colon != NULL ? colon + 1 : endpoint, NULL, 10));
     struct timeval wait = {.tv_sec = WAIT_SECONDS};
     int one = 1;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -133,7 +141,7 @@ int main(int argc, char **argv)
     struct l1 l1 = {.block_time_ms = 3000, .fd = -1};
     char text[HASH_TEXT_BYTES];
     if (argc != 8) {
-        fprintf(stderr, "commit_load PORT json|ssz BYTES COUNT GAP_MS NUMBER HASH\n");
+        fprintf(stderr, "commit_load [ADDRESS:]PORT json|ssz BYTES COUNT GAP_MS NUMBER HASH\n");
         return 2;
     }
     int is_ssz = strcmp(argv[2], "ssz") == 0;
@@ -143,7 +151,7 @@ int main(int argc, char **argv)
     head.number = strtoull(argv[6], NULL, 10);
     if (hash_from_text(argv[7], strlen(argv[7]), head.hash) != 0)
         return 2;
-    int fd = dial((uint16_t)strtoul(argv[1], NULL, 10));
+    int fd = dial(argv[1]);
     if (fd < 0) {
         fprintf(stderr, "commit_load: cannot connect: %s\n", strerror(errno));
         return 1;
