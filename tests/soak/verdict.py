@@ -3,7 +3,7 @@
 Some resources form a sawtooth: the memory of consensus and the disk usage grow with each block, and fall when a log
 segment is deleted. A line through all samples would then depend on where in a tooth the run ends. The verdict
 therefore splits the time after the warm-up into windows that are longer than a tooth, and fits a line through the
-lowest value of each window. A leak raises these troughs, whereas a tooth or a burst of work does not.
+trough of each window. A leak raises these troughs, whereas a tooth or a burst of work does not.
 """
 import collections
 import itertools
@@ -12,9 +12,12 @@ import statistics
 WARM_UP_SHARE = 0.25  # Caches, rings and pools fill during this part of the run.
 WINDOWS = 6
 WINDOW_SAMPLES_MIN = 10
-# The most that the troughs may grow in an hour.
+# A trough ignores this share of the lowest samples, such as one that lacks the connections to a restarting op-node.
+OUTLIER_SHARE = 0.05
+# The most that the troughs may grow in an hour. A rare event can add a histogram of about 20 metric series once,
+# whereas one series for each former member would add 37 an hour.
 PROCESS_LIMITS = {"memory_kb": 500, "descriptors": 2, "threads": 1, "mappings": 10}
-NODE_LIMITS = {"disk_mb": 20, "files": 2, "metric_series": 10}
+NODE_LIMITS = {"disk_mb": 20, "files": 2, "metric_series": 30}
 EXCLUDED_LEAK_KB = 1000  # A run that passes proves that consensus leaks less than this in an hour.
 SUPERVISOR = "op-conductor"
 WORKERS = ("consensus", "healthd", "rpcd")
@@ -23,13 +26,13 @@ WORK_SHARE_MIN = 0.8  # A cluster that made fewer of its blocks, or completed fe
 
 
 def find_troughs(series, seconds):
-    """Returns the lowest point of each window, or None if a window has too few points. A point is (seconds, value)."""
+    """Returns the trough of each window, or None if a window has too few points. A point is (seconds, value)."""
     begin = seconds * WARM_UP_SHARE
     edges = [begin + (seconds - begin) * i / WINDOWS for i in range(WINDOWS + 1)]
     windows = [[point for point in series if start < point[0] <= end] for start, end in zip(edges, edges[1:])]
     if any(len(window) < WINDOW_SAMPLES_MIN for window in windows):
         return None
-    return [min(window, key=lambda point: point[1]) for window in windows]
+    return [sorted(window, key=lambda point: point[1])[int(OUTLIER_SHARE * len(window))] for window in windows]
 
 
 def growth_per_hour(troughs):

@@ -55,6 +55,8 @@ class VerdictTest(unittest.TestCase):
     def test_warm_up_and_single_outliers_are_no_leak(self):
         self.expect_of_consensus(None, lambda t: 10 * min(t, 1500))
         self.expect_of_consensus(None, lambda t: 0 if t == 2000 else 5000)
+        self.expect(None, make_run(OLD, "healthd", "descriptors", lambda t: -3 if t in (2000, 3000, 4000) else 0))
+        self.expect(None, make_run(OLD, None, "metric_series", lambda t: 20 if t > 4500 else 0))
         self.expect_of_consensus(None, lambda t: 50_000 if t > SECONDS - 300 else 0)
 
     def test_falling_memory_cannot_exclude_a_leak(self):
