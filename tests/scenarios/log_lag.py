@@ -4,7 +4,7 @@ import json
 
 from degraded.states import links
 from safeguards import wait_finding
-from scene import WitnessNode, cl, scenario, variants
+from scene import WitnessNode, cl, scenario, variants, wall_ms
 
 LARGE_BLOCKS = {"form": False, "block_time_ms": 500, "payload_bytes": 100_000}
 
@@ -39,6 +39,16 @@ def a_voter_whose_log_lags_does_not_count(s):
             network.heal()
             far.ctl("wait-ready", "--timeout", "30")
             assert "warning" not in lead.ctl("drain", follower.name)
+
+
+@scenario(**LARGE_BLOCKS)
+def a_transfer_prefers_a_voter_that_keeps_up(s):
+    """The lagging voter would win the tie by its name."""
+    lead, far, follower = s.c.nodes
+    with lagging(s, far):
+        since_ms = wall_ms()
+        lead.ctl("transfer")
+        assert s.c.wait_sequencer() is follower and len(s.starts(since_ms)) == 1
 
 
 @scenario(**LARGE_BLOCKS)
