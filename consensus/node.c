@@ -60,6 +60,7 @@ static void on_prepare(uv_prepare_t *prepare)
     formation_tick(&n->core, &n->formation, now);
     if (n->is_exiting)
         return;
+    peers_drop_outdated(n->core.peers, core_view(&n->core).term);
     peers_tick(n->core.peers, now);
     node_publish_changes(n);
     manual_bootstrap_mark_member(n);

@@ -51,7 +51,6 @@ static void fill_servers(const struct node *n, const struct driver_view *view, s
     uint64_t now_ms = clock_mono_ms();
     struct replication_report replication;
     replication_get_report(&n->core, now_ms, &replication);
-    page->slow_commit_ms = replication.slow_commit_ms;
     page->membership_version = view->membership->index;
     page->server_count = view->membership->count;
     for (unsigned i = 0; i < view->membership->count; i++) {

@@ -50,6 +50,7 @@ static void add_replication(struct node *n, uint64_t now_ms, struct msg_status_r
 {
     const struct driver_view view = core_view(&n->core);
     log_lag_note_commit(&n->commit_times, view.commit_index, now_ms);
+    report->replication.slow_commits = slow_commits_report(&n->commits.slow, now_ms);
     if (view.state != RAFT_ROLE_LEADER)
         return;
     for (unsigned i = 0; i < view.membership->count; i++) {
@@ -60,7 +61,6 @@ static void add_replication(struct node *n, uint64_t now_ms, struct msg_status_r
         report->replication.members[i] = (struct member_replication){
             .id = id, .lag_ms = (uint32_t)min_u64(lag_ms, UINT32_MAX), .link = peers_link_quality(n->core.peers, id)};
     }
-    report->replication.slow_commit_ms = slow_commits_find_ms(&n->commits.slow, view.term, now_ms);
 }
 
 void node_on_status_report(struct node *n, const struct msg_status_report *report)

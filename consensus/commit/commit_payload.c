@@ -56,6 +56,15 @@ static bool is_block_committed(const struct core *core, const struct commit *p)
     return p->wait.result == PROPOSAL_ACCEPTED;
 }
 
+static void note_duration(const struct core *core, struct commits *commits, const struct commit *p, int rc)
+{
+    const struct ended_commit ended = {.began_ms = p->stamps.copied / MS_NS,
+                                       .ended_ms = p->stamps.applied / MS_NS,
+                                       .held_up_ms = peers_voter_held_up_ms(core->peers),
+                                       .has_timed_out = rc == OC_EDEADLINE};
+    slow_commits_note(&commits->slow, &ended);
+}
+
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
     struct commits *commits = w->ctx;
@@ -63,8 +72,7 @@ static void finish(struct core *core, struct log_wait *w, int rc)
     const char *text = rc == OC_EDEADLINE ? "the payload was not committed before its deadline" : NULL;
     p->stamps.quorum = w->quorum_ns;
     p->stamps.applied = clock_mono_ns();
-    slow_commits_note(&commits->slow, w->term, (p->stamps.applied - p->stamps.copied) / MS_NS,
-                      p->stamps.applied / MS_NS);
+    note_duration(core, commits, p, rc);
     if (rc == 0 && !is_block_committed(core, p)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";

@@ -11,6 +11,7 @@
  * Connections to near members keep the host's settings. A slow start costs little there, and BBR's pacing would delay
  * commits.
  */
+#include "consensus/entries/configuration.h"
 #include "consensus/peers/peers_internal.h"
 
 #include "shared/base/min_max.h"
@@ -18,6 +19,10 @@
 /* Half of the shortest idle time after which Linux shrinks the window. The heartbeats cannot set this pace, because
  * they become rarer as the election timeout grows. */
 #define KEEP_WINDOW_PERIOD_MS 100
+/* A leader measures several times during a slow commit, to learn whether a link is the cause. Neither period wakes the
+ * event loop. */
+#define LEADER_SAMPLE_PERIOD_MS 50
+#define FOLLOWER_SAMPLE_PERIOD_MS 1000
 
 static int socket_of(const struct conn *c)
 {
@@ -40,14 +45,14 @@ static void choose_congestion_control(struct conn *log, bool is_distant)
         (void)tcp_socket_set_congestion(fd, "bbr");
 }
 
-static void measure(struct peer *peer)
+static void measure(struct peer *peer, uint64_t now_ms)
 {
     struct conn *control = peer->control.established, *log = peer->log.established;
     struct tcp_sample sample;
     if (control != NULL && tcp_socket_sample(socket_of(control), &sample))
         link_estimate_note_round_trip(&peer->link, &sample);
     if (log != NULL && tcp_socket_sample(socket_of(log), &sample)) {
-        link_estimate_note_packets(&peer->link, &log->link.last_sample, &sample);
+        link_estimate_note_packets(&peer->link, &log->link.last_sample, &sample, now_ms);
         log->link.last_sample = sample;
     }
 }
@@ -74,13 +79,14 @@ static uint64_t keep_window_open(struct conn *log, uint64_t now_ms)
 
 uint64_t peers_tend_links(struct peers *p, bool is_leader, uint64_t now_ms)
 {
-    const bool is_sample_due = now_ms >= p->next_link_sample_ms;
+    const bool is_sample_due =
+        now_ms >= p->link_sample_ms + (is_leader ? LEADER_SAMPLE_PERIOD_MS : FOLLOWER_SAMPLE_PERIOD_MS);
     uint64_t deadline_ms = UINT64_MAX;
     if (is_sample_due)
-        p->next_link_sample_ms = now_ms + LINK_SAMPLE_PERIOD_MS;
+        p->link_sample_ms = now_ms;
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
         if (is_sample_due)
-            measure(peer);
+            measure(peer, now_ms);
         if (peer->log.established != NULL)
             choose_congestion_control(peer->log.established, peer->link.is_distant);
         if (is_leader && needs_open_window(peer))
@@ -93,4 +99,13 @@ struct link_quality peers_link_quality(const struct peers *p, uint64_t id)
 {
     const struct peer *peer = peers_find(p, id);
     return peer != NULL ? link_estimate_quality(&peer->link) : (struct link_quality){0};
+}
+
+uint64_t peers_voter_held_up_ms(const struct peers *p)
+{
+    uint64_t last_ms = 0;
+    for (const struct peer *peer = p->list; peer != NULL; peer = peer->next)
+        if (configuration_has_voter(&p->membership, peer->id))
+            last_ms = max_u64(last_ms, peer->link.held_up_ms);
+    return last_ms;
 }

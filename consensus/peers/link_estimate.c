@@ -3,7 +3,9 @@
 #include "shared/base/min_max.h"
 
 #define DISTANT_US (LIMIT_DISTANT_MS * 1000)
-#define WEIGHT_KEPT 0.97 /* At each sample. The weight of a packet halves in about 20 s. */
+/* From this round trip on, the distance alone makes commits slow. */
+#define TOO_DISTANT_US (LIMIT_SLOW_COMMIT_MS * 1000 * 3 / 4)
+#define MEMORY_MS 30000.0 /* The weight of a packet falls to about a third in this time. */
 /* The loss is a share of at least this many packets, so that one lost packet on a quiet link is not reported as 100%.
  */
 #define PACKETS_MIN 100.0
@@ -20,10 +22,15 @@ void link_estimate_note_round_trip(struct link_estimate *e, const struct tcp_sam
         e->is_distant = false;
 }
 
-void link_estimate_note_packets(struct link_estimate *e, const struct tcp_sample *before, const struct tcp_sample *now)
+void link_estimate_note_packets(struct link_estimate *e, const struct tcp_sample *before, const struct tcp_sample *now,
+                                uint64_t now_ms)
 {
-    e->sent = e->sent * WEIGHT_KEPT + (double)(now->sent - before->sent);
-    e->resent = e->resent * WEIGHT_KEPT + (double)(now->resent - before->resent);
+    const double weight = MEMORY_MS / (MEMORY_MS + (double)(now_ms - e->counted_ms));
+    e->counted_ms = now_ms;
+    e->sent = e->sent * weight + (double)(now->sent - before->sent);
+    e->resent = e->resent * weight + (double)(now->resent - before->resent);
+    if (now->is_held_up || now->resent != before->resent || now->round_trip_us >= TOO_DISTANT_US)
+        e->held_up_ms = now_ms;
 }
 
 struct link_quality link_estimate_quality(const struct link_estimate *e)

@@ -49,6 +49,7 @@ struct conn {
     struct frame_cursor snapshot_at;
     unsigned chunks_in_flight;
     bool is_pumping;
+    uint64_t queued_term; /* The term of the last queued entry or snapshot, or 0 once that term is known to be over. */
     /* Only distant_links.c writes this, on a dialed log connection. */
     struct {
         struct tcp_sample last_sample;
@@ -144,7 +145,7 @@ struct peers {
     struct frame_report report;
     /* When this server's status report was last set, is next due, and was last due. */
     uint64_t report_ms, next_report_ms, last_report_due_ms;
-    uint64_t next_link_sample_ms;
+    uint64_t link_sample_ms;   /* When the links were last measured. */
     uint64_t other_cluster_ms; /* When a peer's hello last showed another cluster, or 0 if none has. */
     bool is_other_cluster_newer;
     /* When a server of another cluster last opened a log connection to this one, or 0 if none has. */

@@ -145,8 +145,24 @@ void conn_send_msg(struct conn *c, const struct wire_msg *msg)
      * lacks afterwards. */
     if (c->snapshot != NULL)
         return;
+    c->queued_term = msg->term;
     if (msg->kind == WIRE_APPEND)
         send_entry(c, msg);
     else
         send_snapshot(c, msg);
+}
+
+/* The receiver rejects every message of a past term. Suppose that a member on a narrow link is many blocks behind, and
+ * that leadership moves away and back. Without this function, each term would queue those blocks again, behind the
+ * useless copies of the term before. A frame may be partly written, so only a new connection gets rid of the queue. */
+void peers_drop_outdated(struct peers *p, uint64_t term)
+{
+    for (struct peer *peer = p->list; peer != NULL; peer = peer->next) {
+        struct conn *log = peer->log.established;
+        if (log == NULL || log->queued_term == 0 || log->queued_term >= term)
+            continue;
+        log->queued_term = 0;
+        if (conn_queued_bytes(log) > 0)
+            dialer_renew(&peer->log, false);
+    }
 }

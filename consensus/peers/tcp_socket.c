@@ -11,10 +11,13 @@ bool tcp_socket_sample(int fd, struct tcp_sample *ret_sample)
     socklen_t len = sizeof info;
     if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
         return false;
-    *ret_sample = (struct tcp_sample){.round_trip_us = info.tcpi_rtt,
-                                      .deviation_us = info.tcpi_rttvar,
-                                      .sent = info.tcpi_data_segs_out,
-                                      .resent = info.tcpi_total_retrans};
+    const bool is_window_open = info.tcpi_snd_wnd >= info.tcpi_snd_mss;
+    *ret_sample =
+        (struct tcp_sample){.round_trip_us = info.tcpi_rtt,
+                            .deviation_us = info.tcpi_rttvar,
+                            .sent = info.tcpi_data_segs_out,
+                            .resent = info.tcpi_total_retrans,
+                            .is_held_up = (info.tcpi_notsent_bytes > 0 && is_window_open) || info.tcpi_retrans > 0};
     return true;
 }
 

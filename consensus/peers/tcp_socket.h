@@ -11,6 +11,8 @@
 struct tcp_sample {
     uint32_t round_trip_us, deviation_us; /* The smoothed round trip, and its mean deviation. */
     uint32_t sent, resent;                /* Packets with data since the connection began. Both wrap around. */
+    /* TCP has data that it may not send yet, or is resending data. A receiver that does not read is not the cause. */
+    bool is_held_up;
 };
 
 /* Each function returns whether it has succeeded. */

@@ -19,13 +19,13 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not a member", name);
     else if (!m->is_current)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is %s", name, absence);
+    else if (member_log_lags(m))
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "the Raft log of %.128s lags by %" PRIu64 " s", name,
+                 m->log_lag_ms / 1000);
     else if (!m->is_voter)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s has no vote", name);
     else if (m->is_drained)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is drained", name);
-    else if (member_log_lags(m))
-        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "the Raft log of %.128s lags by %" PRIu64 " s", name,
-                 m->log_lag_ms / 1000);
     else
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s is not ready: %.64s", name, words_describe_member(m));
     return false;

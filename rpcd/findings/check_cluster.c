@@ -14,20 +14,36 @@
 
 #define CHECK_QUORUM "check that a quorum of the voters is running, and that they can reach each other"
 
+static unsigned count_lagging_voters(const struct conductor_status *s)
+{
+    unsigned count = 0;
+    FOR_EACH_MEMBER (m, s)
+        if (m->is_voter && member_log_lags(m) && !member_disk_hangs(m))
+            count++;
+    return count;
+}
+
 static void check_quorum(struct doctor_report *r, const struct conductor_status *s)
 {
     const unsigned voters = s->voters, working = s->working_voters;
     const char *condition = conductor_status_qualify_working(s);
+    const unsigned lagging = count_lagging_voters(s);
     if (working < s->quorum)
-        doctor_add(r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
-                   "start the missing voters, or repair the network between them. Unless it is halted, the chain then "
-                   "continues by itself. If they are running, run conductorctl members on one of them: this node may "
-                   "be partitioned, or may have been removed while it was down. If the chain cannot wait, or their "
-                   "disks are lost, see " MANUAL_DIR "emergencies.md",
-                   "no quorum: this node reaches %u of %u voters%s and needs %u, so no block can be committed here",
-                   working, voters, condition, s->quorum);
+        doctor_add(
+            r, DOCTOR_ERROR, FINDING_QUORUM_LOST,
+            working + lagging >= s->quorum
+                ? "start the missing voters, or wait: the chain continues by itself once the lagging voters have "
+                  "caught up. The finding log_lags shows their progress"
+                : "start the missing voters, or repair the network between them. Unless it is halted, the chain then "
+                  "continues by itself. If they are running, run conductorctl members on one of them: this node may "
+                  "be partitioned, or may have been removed while it was down. If the chain cannot wait, or their "
+                  "disks are lost, see " MANUAL_DIR "emergencies.md",
+            "no quorum: this node reaches %u of %u voters%s and needs %u, so no block can be committed here", working,
+            voters, condition, s->quorum);
     else if (working == s->quorum && working < voters)
-        doctor_add(r, DOCTOR_WARNING, FINDING_QUORUM_AT_RISK, "start, repair or replace the missing voter",
+        doctor_add(r, DOCTOR_WARNING, FINDING_QUORUM_AT_RISK,
+                   lagging > 0 ? "repair or replace each voter that lags or is missing"
+                               : "start, repair or replace the missing voter",
                    "only %u of %u voters are reachable%s: one more failure loses the quorum", working, voters,
                    condition);
     else if (voters < 3)

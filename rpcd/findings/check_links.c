@@ -23,12 +23,28 @@ static bool is_held_up_by_link(const struct member_status *m)
     return m->is_voter && m->is_reachable && has_poor_link(m) && !has_slow_disk(m);
 }
 
+/* Returns the member whose commits the network has delayed most, or NULL. Slow commits cause failovers, so that may be
+ * a former leader. */
+static const struct member_status *find_slowest(const struct conductor_status *s)
+{
+    const struct member_status *slowest = NULL;
+    FOR_EACH_MEMBER (m, s) {
+        if (!m->is_current || m->slow_commit_ms == 0)
+            continue;
+        if (m->commits_time_out)
+            return m;
+        if (slowest == NULL || m->slow_commit_ms > slowest->slow_commit_ms)
+            slowest = m;
+    }
+    return slowest;
+}
+
 /* The links are not the cause if the voters on good links are a quorum with sound disks. Those would have committed the
  * block in time, unless their hosts are overloaded. */
 bool links_delay_commits(const struct conductor_status *s)
 {
     unsigned held_up = 0, unhindered = 0;
-    if (s->slow_commit_ms == 0 || has_slow_disk(s->leader))
+    if (find_slowest(s) == NULL || has_slow_disk(s->leader))
         return false;
     FOR_EACH_MEMBER (m, s) {
         if (is_held_up_by_link(m))
@@ -48,8 +64,11 @@ static void describe_link(const struct conductor_status *s, const struct member_
 void links_describe_delay(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
     const char *separator = ": ";
-    APPEND("commits %s, and one took %" PRIu64 " ms", s->slow_commit_ms < LIMIT_RESPONSE_MS ? "are slow" : "time out",
-           s->slow_commit_ms);
+    const struct member_status *slowest = find_slowest(s);
+    if (slowest != NULL && !slowest->commits_time_out)
+        APPEND("commits are slow, and one took %" PRIu64 " ms", slowest->slow_commit_ms);
+    else
+        APPEND("commits time out");
     FOR_EACH_MEMBER (m, s) {
         if (!is_held_up_by_link(m))
             continue;
@@ -78,11 +97,12 @@ static void report_log_lag(struct doctor_report *r, const struct conductor_statu
 
 void doctor_check_links(struct doctor_report *r, const struct conductor_status *s)
 {
-    if (links_delay_commits(s)) {
+    const struct member_status *slowest = find_slowest(s);
+    if (slowest != NULL && links_delay_commits(s)) {
         char text[DOCTOR_TEXT_SIZE] = "";
         links_describe_delay(s, text);
-        doctor_add(r, s->slow_commit_ms < LIMIT_RESPONSE_MS ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_SLOW_LINK,
-                   LINKS_FIX, "%s", text);
+        doctor_add(r, slowest->commits_time_out ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_SLOW_LINK, LINKS_FIX, "%s",
+                   text);
     }
     FOR_EACH_MEMBER (m, s)
         if (member_log_lags(m) && !member_disk_hangs(m))

@@ -8,7 +8,7 @@
 
 #define LINKS_FIX                                                                                                      \
     "check the bandwidth and packet loss between these hosts, and that they have the kernel module tcp_bbr. "          \
-    "Otherwise limit the size of blocks, or move voters closer together: see " MANUAL_DIR "planning.md"
+    "Otherwise limit the size of blocks, or move the hosts closer together: see " MANUAL_DIR "planning.md"
 
 /* Returns whether commits are slow or fail, and the leader's links to the voters explain that. */
 bool links_delay_commits(const struct conductor_status *s);

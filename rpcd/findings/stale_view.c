@@ -1,5 +1,6 @@
 #include "rpcd/findings/stale_view.h"
 
+#include "rpcd/findings/check_links.h"
 #include "shared/base/min_max.h"
 
 #include <stdio.h>
@@ -73,10 +74,11 @@ bool stale_view_check(struct doctor_report *r, const struct conductor_status *s)
         "of this node's --raft.storage.dir";
     if (cause == NULL)
         return false;
-    if (s->disk_ms <= LIMIT_RESPONSE_MS && member_log_lags(s->self))
-        snprintf(fix, sizeof fix,
-                 "run conductorctl doctor on another member before you act on any of them. The finding log_lags says "
-                 "what to do about this node");
+    if (s->disk_ms <= LIMIT_RESPONSE_MS && (member_log_lags(s->self) || links_delay_commits(s)))
+        snprintf(
+            fix, sizeof fix,
+            "run conductorctl doctor on another member before you act on any of them. The finding %s says what to do",
+            member_log_lags(s->self) ? "log_lags" : "slow_link");
     else if (s->disk_ms <= LIMIT_RESPONSE_MS)
         snprintf(fix, sizeof fix,
                  "run conductorctl doctor on another member before you act on any of them. Check this node's network "

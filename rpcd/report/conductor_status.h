@@ -58,6 +58,8 @@ struct member_status {
     uint32_t failing; /* The HEALTH_BIT of each failing health check. */
     const char *readiness_name, *op_node_id;
     uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks, gossip_misses, applied_index;
+    uint64_t slow_commit_ms; /* Not 0 if the network has recently made the member's commits slow. */
+    bool commits_time_out;
     uint64_t last_received; /* The newest block that op-node got without a replay, or 0 before release 0.5.0. */
     uint64_t clock_ms;      /* The member's wall clock at the moment when the status was produced, or 0 if unknown. */
     struct status_block unsafe_head;
@@ -156,7 +158,6 @@ struct conductor_status {
     const char *role_name, *leader_id, *leader_addr, *cluster_id, *non_member_text;
     uint64_t applied_index, last_index;
     uint64_t term, lost_index, membership_version, level, highest_level, election_timeout_ms, disk_ms;
-    uint64_t slow_commit_ms;
     unsigned member_count, voters, reachable_voters, working_voters, quorum;
     struct member_status members[CLUSTER_SERVERS_MAX], no_member;
     /* The entries in `members` of the node that sent the status and of the leader. A pointer without such an entry

@@ -138,6 +138,8 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->priority = number(s, json, "priority");
     m->disk_ms = number(s, json, "disk_ms");
     m->applied_index = number(s, json, "applied_index");
+    m->slow_commit_ms = number(s, json, "slow_commit_ms");
+    m->commits_time_out = flag(s, json, "commits_time_out");
     m->unsafe_head = block(s, json, "unsafe_head");
     m->chain = chain(s, json);
     m->l1.state = status_value_of(NAMES_OF_ENDPOINT, text(s, l1, "state"), L1_ENDPOINT_COUNT);
@@ -322,7 +324,6 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
     s->highest_level = number(s, json, "highest_level");
     s->election_timeout_ms = number(s, json, "election_timeout_ms");
     s->disk_ms = number(s, json, "disk_ms");
-    s->slow_commit_ms = number(s, json, "slow_commit_ms");
     s->non_member_text = text(s, json, "outside");
     s->non_member_reason = membership_reason(text(s, json, "outside_reason"), s->non_member_text);
 }

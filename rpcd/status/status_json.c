@@ -133,6 +133,8 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
     put_failover(o, p, s);
     text_put(o, ",\"veto\":\"%s\"", status_name_of(NAMES_OF_VETO, s->report.split_brain.veto));
     text_put(o, ",\"applied_index\":%" PRIu64, s->report.applied_index);
+    text_put(o, ",\"slow_commit_ms\":%" PRIu32 ",\"commits_time_out\":%s", s->report.replication.slow_commits.took_ms,
+             bool_text(s->report.replication.slow_commits.has_timed_out != 0));
     text_put(o, ",\"wall_ms\":%" PRIu64 ",\"priority\":%" PRIu64 "}", s->report.wall_ms, s->report.priority);
 }
 
@@ -316,7 +318,6 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
-    text_put(o, ",\"slow_commit_ms\":%" PRIu64, p->slow_commit_ms);
     text_put(o, ",\"certificate_expires_with_ca\":%s", bool_text(p->expires_with_ca != 0));
     text_put(o, ",\"certificate_renewal_s\":%" PRIu64 ",\"certificate_ca_due_first\":%s", p->certificate_renewal_s,
              bool_text(p->is_ca_due_first != 0));

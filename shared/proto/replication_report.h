@@ -1,6 +1,7 @@
 /* The part of a status report in which the leader says how well its log reaches each member. Only the leader can tell,
- * so every member takes these figures from the leader's report, including its own. They are shown to operators and
- * decide whether maintenance is safe. Elections, leases, ranking and evidence never read them. */
+ * so every member takes these figures from the leader's report, including its own. They are shown to operators, decide
+ * whether maintenance is safe, and order equally eligible transfer targets. Elections, leases and evidence never read
+ * them. */
 #ifndef OC_SHARED_PROTO_REPLICATION_REPORT_H
 #define OC_SHARED_PROTO_REPLICATION_REPORT_H
 
@@ -22,10 +23,16 @@ struct member_replication {
     struct link_quality link;
 };
 
-/* All zero unless the sender leads. */
+/* All zero unless the network has recently made the sender's commits slow (consensus/rules/slow_commits.h). */
+struct slow_commit_report {
+    uint32_t took_ms;       /* How long the last slow commit took. */
+    uint32_t has_timed_out; /* One of the recent commits has failed at its deadline. */
+};
+
 struct replication_report {
-    uint64_t slow_commit_ms; /* While commits are slow (rules/slow_commits.h), how long the last slow one took. */
-    struct member_replication members[CLUSTER_SERVERS_MAX];
+    /* A former leader still reports this, because slow commits cause failovers, and their cause remains. */
+    struct slow_commit_report slow_commits;
+    struct member_replication members[CLUSTER_SERVERS_MAX]; /* All zero unless the sender leads. */
 };
 
 static inline bool replication_lags(uint64_t lag_ms)

@@ -122,7 +122,6 @@ struct page_consensus {
     uint64_t retained_is_capped;   /* The retention cap has evicted payloads of blocks that are still not safe. */
     uint64_t disk_bytes;
     uint64_t disk_ms;               /* The recent duration of a durable write to the Raft log. */
-    uint64_t slow_commit_ms;        /* That field of the leader's replication report. */
     uint64_t certificate_expires_s; /* When this node's mTLS certificate expires, in Unix time, or 0 without mTLS. */
     uint64_t expires_with_ca;       /* That is also when a CA in its chain expires. */
     uint64_t certificate_renewal_s; /* When that certificate or a CA is due for renewal, or 0 without mTLS. */

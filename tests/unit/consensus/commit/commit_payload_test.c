@@ -88,6 +88,12 @@ void leader_view_build(const struct core *core, struct leader_view *ret)
     ret->is_halted = false;
 }
 
+uint64_t peers_voter_held_up_ms(const struct peers *p)
+{
+    (void)p;
+    return 0;
+}
+
 bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_record,
                              uint64_t *ret_age_ms)
 {

@@ -430,14 +430,14 @@ static void a_status_report_carries_the_split_brain_report(void **state)
 static void a_status_report_carries_the_replication_report(void **state)
 {
     struct frame_out out = {.payload_len = 0};
-    struct frame_report sent = {.valid = true, .report.replication = {.slow_commit_ms = 700}}, got;
+    struct frame_report sent = {.valid = true, .report.replication = {.slow_commits = {700, 1}}}, got;
     (void)state;
     sent.report.replication.members[CLUSTER_SERVERS_MAX - 1] = (struct member_replication){9, 34000, {150, 120}};
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.replication, &sent.report.replication, sizeof sent.report.replication);
     assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.replication, &got), 0);
-    assert_int_equal(got.report.replication.slow_commit_ms, 0);
+    assert_int_equal(got.report.replication.slow_commits.took_ms, 0);
 }
 
 static void a_status_report_carries_the_shadow_report(void **state)

@@ -30,7 +30,7 @@ static void send_for(struct link_estimate *e, struct tcp_sample *total, unsigned
         const struct tcp_sample before = *total;
         total->sent += sent;
         total->resent += resent;
-        link_estimate_note_packets(e, &before, total);
+        link_estimate_note_packets(e, &before, total, e->counted_ms + 1000);
     }
 }
 

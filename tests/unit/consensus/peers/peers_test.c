@@ -78,6 +78,29 @@ static void test_heartbeats_overtake_payloads(void **state)
     assert_true(b.received[WIRE_APPEND] < 8);
 }
 
+static void test_queued_entries_of_a_past_term_are_dropped(void **state)
+{
+    struct wire_msg append = {.kind = WIRE_APPEND, .term = 3};
+    (void)state;
+    connect_both();
+    const unsigned connected = a.connected;
+    append.append.entry = entry_new(ENTRY_COMMAND, 3, 30000000);
+    memset(entry_payload(append.append.entry), 1, 30000000);
+    peers_send(a.peers, b.self.raft_id, &append);
+    peers_drop_outdated(a.peers, 3);
+    assert_true(run_until(&b.received[WIRE_APPEND], 1, WAIT_MS));
+    peers_drop_outdated(a.peers, 4); /* Nothing is queued, so the connection stays. */
+    assert_true(peers_is_connected(a.peers, b.self.raft_id));
+    append.term = 4;
+    peers_send(a.peers, b.self.raft_id, &append);
+    entry_unref(append.append.entry);
+    peers_drop_outdated(a.peers, 5);
+    assert_true(run_until(&a.connected, connected + 1, WAIT_MS));
+    run_for(200);
+    assert_int_equal(b.received[WIRE_APPEND], 1);
+    assert_int_equal(a.gone + b.gone, 0);
+}
+
 static void test_snapshot_travels_in_pieces(void **state)
 {
     struct snapshot *s = snapshot_new();
@@ -455,6 +478,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_messages_arrive, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_a_grant_without_duration_follows_from_the_hello, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_heartbeats_overtake_payloads, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_queued_entries_of_a_past_term_are_dropped, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_snapshot_travels_in_pieces, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_early_reports_keep_the_rate, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_an_unchanged_report_is_sent_less_often, rig_setup, rig_teardown),

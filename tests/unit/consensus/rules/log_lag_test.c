@@ -48,19 +48,28 @@ static void the_lag_is_exact_near_the_limit_and_never_too_high(void **state)
     }
 }
 
-static void two_recent_slow_commits_of_one_term_count(void **state)
+static void note(struct slow_commits *s, uint64_t second, uint64_t took_ms, uint64_t held_up_for_ms, bool has_timed_out)
+{
+    const uint64_t began_ms = START_MS + second * 1000;
+    slow_commits_note(s,
+                      &(struct ended_commit){began_ms, began_ms + took_ms, began_ms + held_up_for_ms, has_timed_out});
+}
+
+static void two_recent_commits_that_a_link_held_up_count(void **state)
 {
     struct slow_commits s = {0};
     (void)state;
-    slow_commits_note(&s, 2, 900, START_MS);
-    slow_commits_note(&s, 2, 500, START_MS + 1000);
-    assert_int_equal(slow_commits_find_ms(&s, 2, START_MS + 1000), 0);
-    slow_commits_note(&s, 2, 700, START_MS + 2000);
-    assert_int_equal(slow_commits_find_ms(&s, 2, START_MS + 2000), 700);
-    assert_int_equal(slow_commits_find_ms(&s, 2, START_MS + 30000), 0);
-    assert_int_equal(slow_commits_find_ms(&s, 3, START_MS + 2000), 0);
-    slow_commits_note(&s, 3, 900, START_MS + 3000);
-    assert_int_equal(slow_commits_find_ms(&s, 3, START_MS + 3000), 0);
+    note(&s, 0, 900, 800, false);
+    note(&s, 1, 500, 500, false);
+    note(&s, 2, 990, 100, true); /* The link had delivered the block, so a follower was the cause. */
+    assert_int_equal(slow_commits_report(&s, START_MS + 3000).took_ms, 0);
+    note(&s, 3, 700, 600, false);
+    assert_int_equal(slow_commits_report(&s, START_MS + 4000).took_ms, 700);
+    assert_false(slow_commits_report(&s, START_MS + 4000).has_timed_out);
+    note(&s, 4, 995, 990, true);
+    note(&s, 5, 600, 500, false);
+    assert_true(slow_commits_report(&s, START_MS + 6000).has_timed_out);
+    assert_int_equal(slow_commits_report(&s, START_MS + 35000).took_ms, 0);
 }
 
 int main(void)
@@ -69,7 +78,7 @@ int main(void)
         cmocka_unit_test(the_lag_is_the_age_of_the_oldest_missing_entry),
         cmocka_unit_test(a_halt_adds_lag_only_for_a_member_that_lacks_an_entry),
         cmocka_unit_test(the_lag_is_exact_near_the_limit_and_never_too_high),
-        cmocka_unit_test(two_recent_slow_commits_of_one_term_count),
+        cmocka_unit_test(two_recent_commits_that_a_link_held_up_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -449,6 +449,8 @@ static void test_a_voter_whose_log_lags_does_not_count(void **state)
     c->report.reason = READY_PAUSED;
     assert_non_null(find("quorum"));
     expect_part(json, "\"ready_reason\":\"paused\"");
+    b->is_connected = 0;
+    expect_part(expect("quorum")->fix, "continues by itself once the lagging voters have caught up");
     c->is_connected = 0;
     assert_null(find("link"));
 }
@@ -458,11 +460,12 @@ static void test_slow_commits_name_the_links_only_if_those_explain_them(void **s
     (void)state;
     b->replication.link = c->replication.link = (struct link_quality){.round_trip_ms = 80, .loss_per_10000 = 50};
     assert_null(find("link"));
-    page.slow_commit_ms = 700;
+    a->report.replication.slow_commits.took_ms = 700;
     assert_int_equal(expect("link")->severity, DOCTOR_WARNING);
     expect_part(expect("link")->text,
                 "from a to b has a round trip of 80 ms and 0.5% packet loss, and the link from a to c");
-    page.slow_commit_ms = 1400;
+    a->report.replication.slow_commits.took_ms = 0;
+    c->report.replication.slow_commits = (struct slow_commit_report){995, 1}; /* It led before the last failover. */
     own.wait_reason = WAIT_BETTER_VOTER;
     assert_int_equal(expect("link")->severity, DOCTOR_ERROR);
     expect_part(verdict.text, "commits time out");
