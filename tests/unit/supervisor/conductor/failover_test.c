@@ -247,6 +247,17 @@ static void a_slow_leader_finishes_a_block_that_has_flashblocks(void **state)
     end_block();
 }
 
+static void a_leader_that_is_slow_after_another_finishes_its_block(void **state)
+{
+    (void)state;
+    begin_second_slow_block();
+    add_voter(READY_OK, ELIGIBILITY_FULL);
+    report_of(2)->attempt.term = 1;
+    fake_publish(f);
+    stay(500, f->consensus.head.number, NODE_YES);
+    end_block();
+}
+
 static void slow_blocks_in_a_row_are_tolerated_while_the_head_is_not_stale(void **state)
 {
     (void)state;
@@ -356,6 +367,7 @@ int main(void)
         TB(an_indirect_transfer_steps_down_if_the_target_does_not_take_over),
         TB(a_stale_leader_abandons_its_second_slow_block_in_a_row),
         TB(a_slow_leader_finishes_a_block_that_has_flashblocks),
+        TB(a_leader_that_is_slow_after_another_finishes_its_block),
         TB(slow_blocks_in_a_row_are_tolerated_while_the_head_is_not_stale),
         TB(an_operator_replaces_a_transfer_that_waits_for_a_block),
         TB(a_degraded_leader_that_returns_stays_for_five_minutes),

@@ -88,20 +88,6 @@ static void the_backoff_of_a_stall_grows_by_10_s_up_to_five_minutes(void **state
     assert_int_equal(f->record.attempt.round.last_backoff_ms, 0);
 }
 
-/* Builds a block every 2.5 s, and returns as soon as a transfer begins, which may be in the middle of a block. */
-static uint64_t ms_of_slow_blocks_until_transfer(void)
-{
-    uint64_t ms = 0;
-    while (ms < 60000 && !is_transferring()) {
-        ms += 250;
-        if (ms % 2500 == 0)
-            build_blocks(1, 250);
-        else
-            stay(250, f->consensus.head.number, NODE_YES);
-    }
-    return ms;
-}
-
 static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
 {
     (void)state;
@@ -109,12 +95,13 @@ static void a_failed_transfer_does_not_hide_the_only_untried_voter(void **state)
     f->opts.min_deadline_ms = 10000;
     f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
     report_of(C)->attempt.pace_ms = 3000;
-    (void)ms_of_slow_blocks_until_transfer();
+    (void)ms_until_transfer(2500);
+    end_block();
     fake_transfer_result(f, stop_for_transfer().request_id, OC_EDEADLINE);
     fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
     const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
     fake_node_result(f, &start, NODE_OK, NODE_YES);
-    assert_in_range(ms_of_slow_blocks_until_transfer(), 250, 7500);
+    assert_in_range(ms_until_transfer(2500), 2500, 7500);
     const struct fake_sent again = stop_for_transfer();
     assert_string_equal(again.body.transfer.target_id, "b");
     assert_true(again.body.transfer.steps_down);

@@ -78,7 +78,7 @@ static void the_fastest_voter_leads(void **state)
     (void)state;
     slow_down(2000, 1500);
     assert_in_range(ms_until_transfer(3000), 6000, 12000);
-    assert_int_equal(f->page.wait_reason, WAIT_TRANSFER);
+    assert_int_equal(f->page.wait_reason, WAIT_BLOCK_END);
     expect_target("c");
     assert_int_equal(f->record.incident.transfer.reason, LEADER_SLOW);
 }
