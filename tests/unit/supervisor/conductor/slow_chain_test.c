@@ -121,6 +121,18 @@ static void a_leader_that_catches_up_slowly_is_not_slow(void **state)
     assert_false(is_transferring());
 }
 
+static void late_blocks_that_hold_up_the_catching_up_count(void **state)
+{
+    (void)state;
+    f->more.unsafe_timestamp -= 1000;
+    f->more.failing = report_of(A)->rank_inputs.failing = HEALTH_BIT(HEALTH_UNSAFE_LAG);
+    for (unsigned i = 0; i < 25 && !is_transferring(); i++) {
+        stay(1500, f->consensus.head.number, NODE_YES);
+        build_blocks(5, 10);
+    }
+    assert_int_equal(f->record.attempt.result, ATTEMPT_SLOW);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +144,7 @@ int main(void)
         TR(a_leader_that_is_about_as_fast_stays_for_60_s),
         TR(a_stall_does_not_inherit_those_60_s),
         TR(a_leader_that_catches_up_slowly_is_not_slow),
+        TR(late_blocks_that_hold_up_the_catching_up_count),
     };
     return cmocka_run_group_tests_name("slow_chain", tests, NULL, NULL);
 }
