@@ -56,6 +56,7 @@ tests:
       - {series: 'op_conductor_raft_term{job="conductors",instance="b"}', values: '3x200'}
       - {series: 'op_conductor_raft_last_index{job="conductors",instance="b"}', values: '100+2x200'}
       - {series: 'op_conductor_raft_durable_index{job="conductors",instance="b"}', values: '98+2x200'}
+      - {series: 'op_conductor_log_lag_seconds{job="conductors",instance="b"}', values: '0.2x200'}
       - {series: 'op_conductor_raft_applied_index{job="conductors",instance="b"}', values: '98+2x200'}
       - {series: 'op_conductor_raft_snapshot_index{job="conductors",instance="b"}', values: '50x50 150x50 250x50 350x50'}
       - {series: 'op_conductor_commits_failed_total{job="conductors",instance="b"}', values: '1x200'}
@@ -137,6 +138,7 @@ tests:
       - {eval_time: 16m, alertname: OpConductorCommitsFail}
       - {eval_time: 16m, alertname: OpConductorCommitsSlow}
       - {eval_time: 16m, alertname: OpConductorDiskBehind}
+      - {eval_time: 16m, alertname: OpConductorLogLags}
       - {eval_time: 16m, alertname: OpConductorNoSnapshot}
       - {eval_time: 16m, alertname: OpConductorCertificateExpires}
       - {eval_time: 16m, alertname: OpConductorPaused}
