@@ -59,6 +59,8 @@ def judge_resources(samples, never_killed, seconds):
     for node in samples[0]["nodes"]:
         values = [(sample["t"], sample["nodes"][node]) for sample in samples]
         for resource, limit in NODE_LIMITS.items():
+            if resource == "metric_series" and node not in never_killed:
+                continue  # Each kill of a worker resets its series, so their number shows only how recent that was.
             series = [(t, of_node[resource]) for t, of_node in values if resource in of_node]
             yield judge_series(f"{node} {resource}", series, seconds, limit)
         for process in (SUPERVISOR, *WORKERS) if node in never_killed else (SUPERVISOR,):
