@@ -143,11 +143,22 @@ int certificates_load_first(struct node *n)
     return is_accepted ? 0 : -1;
 }
 
-/* Parsing runs in a thread, because a large CA bundle could block the loop for longer than the election timeout. */
+static void parse_in_thread(void *load)
+{
+    load_parse(load);
+    OPENSSL_thread_stop();
+}
+
+/* Parsing runs outside the loop, because a large CA bundle could block it for longer than the election timeout. The
+ * pool's thread only waits for a short-lived one. Parsing fills the allocator's cache of its thread, which is released
+ * only when the thread ends, so reloads would otherwise leave over 4 MB in the 16 threads of the pool. */
 static void on_work(uv_work_t *work)
 {
-    load_parse(work->data);
-    OPENSSL_thread_stop();
+    uv_thread_t thread;
+    if (uv_thread_create(&thread, parse_in_thread, work->data) == 0)
+        (void)uv_thread_join(&thread);
+    else
+        parse_in_thread(work->data);
 }
 
 static void on_parsed(uv_work_t *work, int status)

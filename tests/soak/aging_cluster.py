@@ -20,7 +20,6 @@ from clusters import RELAXED_TIMING
 SAMPLE_INTERVAL_S = 5
 ACTION_INTERVAL_S = 15
 GUEST_STAY_S = 5
-WARM_UP_RELOADS = 100
 SAFE_AFTER_S = 60  # The simulated batcher's delay, which bounds the retained payloads.
 WORKERS = ("consensus", "healthd", "rpcd")
 
@@ -71,16 +70,6 @@ class AgingCluster(cl.Cluster):
         for node in self.nodes:
             (node.dir / "env").write_text(f"OP_CONDUCTOR_NODE_STOP_TIMEOUT={random.randint(10, 20)}s\n")
             node.process.send_signal(signal.SIGHUP)
-
-    def warm_thread_pool(self):
-        """Each reload parses the certificates in one of 16 threads, and fills that thread's cache in the C library.
-
-        The caches are bounded, and get half of their size in the first 100 reloads. At the pace of the actions, that
-        growth would last for over an hour, and look like a leak.
-        """
-        for _ in range(WARM_UP_RELOADS):
-            self.reload()
-            time.sleep(0.2)
 
     def kill_worker(self):
         node, worker = random.choice(self.voters[1:]), random.choice(WORKERS)
@@ -145,7 +134,6 @@ def run(directory, bin_dir, minutes, block_time_ms, payload_bytes):
     directory.mkdir(parents=True)
     with AgingCluster(directory, bin_dir, block_time_ms, payload_bytes) as c:
         c.start_and_form()
-        c.warm_thread_pool()
         recorder, is_over = records.Recorder(directory), threading.Event()
         recorder.write("begin", minutes=minutes, block_time_ms=block_time_ms, payload_bytes=payload_bytes,
                        never_killed=[c.voters[0].name, c.replica.name])
