@@ -181,6 +181,10 @@ def failed_signers(s):
     s.switch_all(gossip_drop_out=100)
     s.expect("no signer works", "BlocksNotPublished", may=["PublishingSuspected", "LeadershipUnsettled"])
     s.switch_all(gossip_drop_out=0)
+    for node in s.c.nodes:  # A node stays suspected until it has published a block.
+        s.wait_available(node)
+        s.ctl("transfer", node.name)
+        node.ctl("wait-ready", "--publishing")
     s.expect_clear(LONGEST_RANGE_S + 60)
 
 
@@ -206,6 +210,6 @@ def l1_faults(s):
     s.switch(node, l1_rpc_stuck=1)
     s.expect("--l1.rpc is stuck", "L1EndpointBehind", within_s=300)
     s.switch(node, l1_rpc_stuck=0, no_l1=1)
-    s.expect("an op-node loses L1", "L1StandsStill", within_s=300)
+    s.expect("an op-node loses L1", "L1StandsStill", "BelowSafeMark", within_s=300)
     s.switch(node, no_l1=0)
     s.expect_clear(LONGEST_RANGE_S)
