@@ -15,6 +15,7 @@
 #include "consensus/membership/member_changes.h"
 #include "consensus/publish_status.h"
 #include "consensus/rewind/rewind.h"
+#include "consensus/rules/disk_fill.h"
 #include "consensus/rules/log_lag.h"
 #include "consensus/silent_supervisor.h"
 #include "consensus/transfer/last_block.h"
@@ -80,6 +81,7 @@ struct node {
 
     /* Written by status_report.c. */
     struct commit_times commit_times;
+    struct disk_fill disk_fill;
 
     /* Written by publish_status.c. */
     struct publisher publisher;

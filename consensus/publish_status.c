@@ -72,7 +72,8 @@ static void fill_retention(const struct node *n, struct page_consensus *page)
         retained_is_on_disk(&n->core) ? n->backfill.retained.disk.block_bytes : window_bytes(&n->core.state->window);
     page->retained_limit_bytes =
         retained_is_on_disk(&n->core) ? n->backfill.retained.disk.cap_bytes : n->core.config.window_bytes;
-    page->retained_is_capped = retained_is_capped(&n->core, &n->backfill);
+    page->index_is_capped = retained_index_is_capped(&n->core, &n->backfill);
+    page->retained_is_capped = retained_is_capped(&n->core, &n->backfill) || page->index_is_capped != 0;
     page->retained_damaged_total = n->backfill.retained.disk.damaged_total;
     page->quarantine_bytes = n->backfill.retained.disk.quarantine_bytes;
     memcpy(page->quarantines, block_index_quarantines(state_block_index(n->core.state)), sizeof page->quarantines);
@@ -115,6 +116,9 @@ void publish_page(struct node *n)
         page.refused = rewind->verdict.evidence.lost;
     page.recovery = n->rewind.recovery.advice;
     page.marks = block_index_marks(state_block_index(n->core.state));
+    const struct epoch *safe_epoch = block_index_epoch_of(state_block_index(n->core.state), page.marks.safe);
+    if (safe_epoch != NULL)
+        page.safe_mark_origin = safe_epoch->origin;
     page.lacks_origins = block_index_lacks_origins(state_block_index(n->core.state));
     page.mismatches_total = n->mismatches_total;
     page.chain = *(chain_id_is_known(stored_chain) ? stored_chain : &rewind->chain);

@@ -2,6 +2,7 @@
  * reports several times a second, so each report also triggers periodic checks, such as whether to move the consensus
  * head. */
 #include "consensus/core/leader_view.h"
+#include "consensus/disk/retention/retention.h"
 #include "consensus/election_preference.h"
 #include "consensus/node.h"
 #include "consensus/rewind/move_head.h"
@@ -63,6 +64,13 @@ static void add_replication(struct node *n, uint64_t now_ms, struct msg_status_r
     }
 }
 
+static void add_disk_space(struct node *n, uint64_t now_ms, struct outlook_report *outlook)
+{
+    outlook->disk = retention_disk_space(n->core.storage);
+    if (outlook->disk.capacity_bytes != 0)
+        outlook->disk_fill_bytes = disk_fill_note(&n->disk_fill, outlook->disk.free_bytes, now_ms);
+}
+
 void node_on_status_report(struct node *n, const struct msg_status_report *report)
 {
     struct leader_view view;
@@ -71,6 +79,7 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     completed.disk_ms = driver_disk_ms(n->core.driver, clock_mono_ms());
     add_failed_commit(n, &completed);
     add_replication(n, clock_mono_ms(), &completed);
+    add_disk_space(n, clock_mono_ms(), &completed.outlook);
     completed.branch.rederived = n->rewind.rederivation.block;
     completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
     completed.applied_index = core_view(&n->core).applied_index;

@@ -176,6 +176,13 @@ bool retained_is_capped(const struct core *core, const struct backfill *backfill
            !retained_has_room(backfill, missing);
 }
 
+bool retained_index_is_capped(const struct core *core, const struct backfill *backfill)
+{
+    const struct block_index *index = state_block_index(core->state);
+    return retained_is_on_disk(core) && core->config.retention_cap_bytes > 0 && block_index_is_full(index) &&
+           block_index_history_first(index) > backfill->rewind->prune.highest_reported + 1;
+}
+
 void retained_reset(struct retained_range *range)
 {
     range->top = (struct block_id){0};

@@ -56,6 +56,8 @@ bool retained_should_have(const struct core *core, const struct backfill *backfi
 bool retained_has_room(const struct backfill *backfill, uint64_t number);
 /* Whether the retention cap has evicted payloads that no op-node has reported as safe. */
 bool retained_is_capped(const struct core *core, const struct backfill *backfill);
+/* Whether the full block index has dropped such blocks. A payload that the index does not list is deleted. */
+bool retained_index_is_capped(const struct core *core, const struct backfill *backfill);
 
 /* Looks up the chain's block with this number. Returns false if the block index lacks it. */
 bool retained_find_block_id(const struct core *core, uint64_t number, struct block_id *ret_block);

@@ -134,6 +134,16 @@ uint64_t disk_file_free_bytes(int dir_fd)
     return fstatvfs(dir_fd, &room) == 0 ? (uint64_t)room.f_bavail * room.f_frsize : UINT64_MAX;
 }
 
+struct disk_space disk_file_measure_space(int dir_fd)
+{
+    struct statvfs room;
+    if (fstatvfs(dir_fd, &room) != 0 || room.f_bfree > room.f_blocks)
+        return (struct disk_space){0};
+    return (struct disk_space){.free_bytes = (uint64_t)room.f_bavail * room.f_frsize,
+                               .capacity_bytes =
+                                   (uint64_t)(room.f_blocks - room.f_bfree + room.f_bavail) * room.f_frsize};
+}
+
 bool disk_file_is_zero(const uint8_t *data, size_t len)
 {
     return len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0);

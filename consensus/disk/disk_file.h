@@ -2,6 +2,8 @@
 #ifndef OC_CONSENSUS_DISK_DISK_FILE_H
 #define OC_CONSENSUS_DISK_DISK_FILE_H
 
+#include "shared/proto/outlook_report.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -35,6 +37,8 @@ int disk_file_remove_temporary(int dir_fd);
 
 /* Returns the free space of the file system, or UINT64_MAX if it cannot be determined. */
 uint64_t disk_file_free_bytes(int dir_fd);
+/* Returns all zeros if the file system does not tell its size. */
+struct disk_space disk_file_measure_space(int dir_fd);
 
 bool disk_file_is_zero(const uint8_t *data, size_t len);
 

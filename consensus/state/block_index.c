@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #define INITIAL_CAPACITY 64
+#define DROPPED_SHARE 8
 
 /* ---- Bounded arrays ---- */
 
@@ -42,7 +43,7 @@ static void series_push(struct series *s, const void *item)
 {
     /* A full array drops the oldest eighth of its items in one step, so that not every push has to move all items. */
     if (series_reserve(s, s->count + 1) != 0)
-        series_drop_oldest(s, s->count / 8);
+        series_drop_oldest(s, s->count / DROPPED_SHARE);
     memcpy(series_at(s, s->count++), item, s->item_bytes);
 }
 
@@ -146,6 +147,11 @@ bool block_index_history_contradicts(const struct block_index *index, const stru
 {
     return hash_is_known(block->hash) && block_index_history_hash(index, block->number) != NULL &&
            !block_index_history_has(index, block);
+}
+
+bool block_index_is_full(const struct block_index *index)
+{
+    return index->hashes.count > BLOCK_INDEX_BLOCKS_MAX - BLOCK_INDEX_BLOCKS_MAX / DROPPED_SHARE;
 }
 
 uint64_t block_index_first(const struct block_index *index)

@@ -91,6 +91,8 @@ const struct quarantine *block_index_quarantines(const struct block_index *index
 const uint8_t *block_index_discarded_hash(const struct block_index *index, uint64_t number);
 
 uint64_t block_index_history_first(const struct block_index *index);
+/* Returns whether the index has at least as many blocks as it keeps when it has reached BLOCK_INDEX_BLOCKS_MAX. */
+bool block_index_is_full(const struct block_index *index);
 const uint8_t *block_index_history_hash(const struct block_index *index, uint64_t number); /* NULL if unknown. */
 bool block_index_history_has(const struct block_index *index, const struct block_id *block);
 /* Returns whether the chain is known to have a different block at the height of `block`. */

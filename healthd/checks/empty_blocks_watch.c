@@ -7,12 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Returns whether the server will keep giving this answer, as opposed to being down or overloaded. */
-static bool is_rejection(const struct rpc_answer *a)
-{
-    return a->http_status != 0 && a->http_status != 408 && a->http_status != 429 && a->http_status < 500;
-}
-
 static void on_pool(void *ctx, const struct rpc_answer *a);
 
 static void ask_pool(struct empty_blocks_watch *w)
@@ -33,12 +27,12 @@ static void on_pool(void *ctx, const struct rpc_answer *a)
         w->txpool = TXPOOL_OK;
         if (w->wants_pool_size)
             empty_blocks_note_pool(&w->blocks, pending);
-    } else if (is_rejection(a) && has_other_url && !w->uses_peer_check_url) {
+    } else if (rpc_is_final(a) && has_other_url && !w->uses_peer_check_url) {
         w->uses_peer_check_url = true;
         ask_pool(w);
         return;
     } else {
-        w->txpool = is_rejection(a) ? TXPOOL_REJECTED : TXPOOL_UNREACHABLE;
+        w->txpool = rpc_is_final(a) ? TXPOOL_REJECTED : TXPOOL_UNREACHABLE;
         w->uses_peer_check_url = false;
     }
     w->wants_pool_size = false;

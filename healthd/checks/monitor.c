@@ -30,6 +30,7 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
         empty_blocks_reset(&m->empty.blocks);
     h->empty_blocks = empty_blocks_count(&m->empty.blocks);
     h->client.txpool = m->empty.txpool;
+    h->outlook.execution = execution_forks_compare(&h->outlook.rules, &m->schedule.schedule, m->el_head_s);
     h->client.may_restart_reset = client_has(h->client.kind, QUIRK_RESTARTS_RESET) && !m->first_reset.is_over;
     h->el_silent_since_ns = el_watch_silent_since_ns(&m->el_watch, now_ns);
     h->is_full_check = full;
@@ -59,6 +60,7 @@ struct monitor *monitor_new(struct outbound *h, const struct config_healthd *con
     m->ctx = ctx;
     m->empty = (struct empty_blocks_watch){.outbound = h, .config = config};
     m->el_watch = (struct el_watch){.outbound = h, .config = config};
+    m->schedule = (struct schedule_watch){.outbound = h, .config = config};
     /* The node does not count as unhealthy before its first check. */
     m->page.last = (struct msg_health){
         .healthy = 1,
@@ -82,6 +84,7 @@ void monitor_free(struct monitor *m)
     round_cancel(m->round);
     round_cancel(m->liveness_round);
     empty_blocks_watch_cancel(&m->empty);
+    schedule_watch_cancel(&m->schedule);
     (void)el_watch_tick(&m->el_watch, false, 0);
     rpc_cancel(m->long_call);
     free(m);

@@ -8,6 +8,8 @@
 #include "healthd/checks/first_reset.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/checks/node_facts.h"
+#include "healthd/checks/schedule_watch.h"
+#include "healthd/l1/l1_pace.h"
 
 struct monitor {
     struct outbound *outbound;
@@ -21,6 +23,8 @@ struct monitor {
     struct el_watch el_watch;
     struct first_reset first_reset;
     struct empty_blocks_watch empty;
+    struct schedule_watch schedule;
+    struct l1_pace l1_pace;
     /* An extra call to op-node with a long timeout, which shows whether a silent op-node is overloaded or hangs. */
     struct rpc_call *long_call;
 
@@ -39,6 +43,7 @@ struct monitor {
     /* The execution client's head in the last round, or all zero if that round did not read it. */
     struct block_id el_latest;
     uint64_t el_timestamp;
+    uint64_t el_head_s; /* The timestamp of the last head that a full check has read from the execution client. */
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
     uint64_t round_begun_ns, round_timeout_ms;
     unsigned rechecks;            /* The number of consecutive full checks that found a fault. */

@@ -1,6 +1,7 @@
 /* Turns the responses of a finished round into op-node's health report. monitor.h describes the kinds of round. */
 #include "healthd/checks/monitor_internal.h"
 
+#include "healthd/checks/forks.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
@@ -44,6 +45,18 @@ static void forget_exited_client(struct monitor *m, const struct round_facts *f)
     m->page.last.client.is_in_first_reset = 0;
 }
 
+static void apply_l1_outlook(struct monitor *m, const struct node_status *s)
+{
+    struct client_outlook *outlook = &m->page.last.outlook;
+    outlook->derived_origin = s->derived_origin;
+    if (s->l1_head.number == 0)
+        return;
+    l1_pace_note(&m->l1_pace, s->l1_head.number, s->l1_timestamp);
+    outlook->l1_number = s->l1_head.number;
+    outlook->l1_timestamp = s->l1_timestamp;
+    outlook->l1_block_ms = m->l1_pace.block_ms;
+}
+
 void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
@@ -73,6 +86,7 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
     h->l1_timestamp = s->l1_timestamp;
     node_facts_note_status(&m->facts, s, h);
     h->safe_timestamp = s->safe_timestamp;
+    apply_l1_outlook(m, s);
 }
 
 static void apply_sequencer_state(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
@@ -138,6 +152,20 @@ static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, u
     return check_is_loss_confirmed(&m->el_head);
 }
 
+static void apply_rules(struct monitor *m, const struct rollup_rules *rules)
+{
+    struct msg_health *h = &m->page.last;
+    const struct hard_fork unknown = forks_find_unknown(rules, clock_wall_ms() / 1000);
+    if (unknown.time_s != 0 && unknown.time_s != h->client.unknown_fork.time_s)
+        LOG_WARN("op-node's rollup config has a hard fork that this release does not know: see conductorctl doctor",
+                 LOG_S("fork", unknown.name), LOG_U("activation_time", unknown.time_s));
+    h->client.unknown_fork = unknown;
+    /* Both clients usually get a new fork together, so the execution client's last answer may be outdated. */
+    if (memcmp(&h->outlook.rules, rules, sizeof *rules) != 0)
+        schedule_watch_hurry(&m->schedule);
+    h->outlook.rules = *rules;
+}
+
 static void apply_identity(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
     if (f->identity_answers < ROUND_IDENTITY_CALLS)
@@ -162,10 +190,8 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
         m->page.last.facts.chain = f->chain;
     m->page.last.facts.node_id = f->node_id;
     m->page.last.block_time_ms = f->block_time_ms;
-    if (f->unknown_fork.time_s != 0 && f->unknown_fork.time_s != m->page.last.client.unknown_fork.time_s)
-        LOG_WARN("op-node's rollup config has a hard fork that this release does not know: see conductorctl doctor",
-                 LOG_S("fork", f->unknown_fork.name), LOG_U("activation_time", f->unknown_fork.time_s));
-    m->page.last.client.unknown_fork = f->unknown_fork;
+    if (rollup_rules_are_known(&f->rules) || !is_same_node)
+        apply_rules(m, &f->rules);
     m->next_identity_ns = f->is_kind_uncertain ? 0 : now_ns + MONITOR_IDENTITY_MS * MS_NS;
 }
 
@@ -230,6 +256,8 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     h->el_times_out = f->el_timeouts > 0;
     if (f->el_head.number != 0)
         h->el_head = f->el_head;
+    if (hash_is_known(f->el_head.hash))
+        m->el_head_s = f->el_timestamp;
     h->peer_count = f->check.peer_count;
     if (f->gas_limit != 0)
         h->client.gas_limit = f->gas_limit;
@@ -330,6 +358,7 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
         if (f->admin_calls == 0 && f->check.sync.ok && lacked_status) /* The next round may be allowed to ask. */
             m->full_wanted = true;
         empty_blocks_watch_note_check(&m->empty, f, now_ns);
+        schedule_watch_note_check(&m->schedule, hash_is_known(f->el_head.hash), now_ns);
         monitor_emit(m, true, now_ns);
         return;
     }

@@ -1,6 +1,6 @@
 #include "healthd/checks/monitor_round.h"
 
-#include "healthd/checks/forks.h"
+#include "healthd/rpc/rollup_config.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
 
@@ -147,7 +147,7 @@ static void read_identity(struct round_facts *f, enum round_call which, const st
     if (which == CALL_CHAIN) {
         f->chain = node_status_read_chain(a->result);
         f->block_time_ms = node_status_read_block_time_ms(a->result);
-        f->unknown_fork = forks_find_unknown(a->result, clock_wall_ms() / 1000);
+        rollup_config_parse(a->result, &f->rules);
     } else if (which == CALL_SELF) {
         f->node_id = node_status_read_id(a->result);
         copy_text(cJSON_GetObjectItemCaseSensitive(a->result, "userAgent"), f->user_agent, sizeof f->user_agent);

@@ -67,7 +67,7 @@ struct round_facts {
     char user_agent[32], version[32];
     struct chain_id chain;
     uint64_t block_time_ms;
-    struct hard_fork unknown_fork;
+    struct rollup_rules rules;
     uint64_t node_id;
     struct block_id ancestor;
     uint8_t ancestor_parent[HASH_SIZE];

@@ -132,6 +132,11 @@ void rpc_cancel(struct rpc_call *call)
     free(call);
 }
 
+bool rpc_is_final(const struct rpc_answer *a)
+{
+    return a->http_status != 0 && a->http_status != 408 && a->http_status != 429 && a->http_status < 500;
+}
+
 enum client_error rpc_read_error(const struct rpc_answer *a)
 {
     return a->rc == NODE_REFUSED ? client_read_error(a->code, a->text) : CLIENT_ERROR_UNRECOGNIZED;

@@ -37,6 +37,8 @@ void rpc_cancel(struct rpc_call *call);
 /* Parses a response body. Returns NULL if it is not JSON, or has too many values. The caller deletes the result. */
 cJSON *rpc_parse_body(const struct outbound_reply *reply);
 
+/* Returns whether the server will keep giving this answer, as opposed to being down or overloaded. */
+bool rpc_is_final(const struct rpc_answer *answer);
 /* Classifies a JSON-RPC error. Returns CLIENT_ERROR_UNRECOGNIZED for an unknown error, and for any response that is not
  * a JSON-RPC error. */
 enum client_error rpc_read_error(const struct rpc_answer *answer);

@@ -43,6 +43,9 @@ int node_status_parse(const cJSON *result, struct node_status *ret)
     if (get_block(unsafe, &s.unsafe_head) != 0 || get_integer(unsafe, "timestamp", &s.unsafe_timestamp) != 0 ||
         get_block(safe, &s.safe_head) != 0 || get_integer(safe, "timestamp", &s.safe_timestamp) != 0)
         return OC_ESYNTAX;
+    const bool is_local_higher = s.local_safe_head.number > s.safe_head.number;
+    s.derived_origin = get_optional_block(
+        is_local_higher ? cJSON_GetObjectItemCaseSensitive(result, "local_safe_l2") : safe, "l1origin");
     uint64_t sequence;
     if (get_integer(unsafe, "sequenceNumber", &sequence) == 0 && sequence <= s.unsafe_head.number)
         s.epoch_start = s.unsafe_head.number - sequence;

@@ -16,6 +16,7 @@ struct node_status {
     struct block_id safe_head;
     struct block_id local_safe_head; /* All zero if the client does not report local_safe_l2. */
     uint64_t safe_timestamp;
+    struct block_id derived_origin; /* The L1 origin of the higher one of the two safe heads. */
     struct block_id finalized_head;
     struct block_id l1_head;
     uint8_t l1_parent_hash[HASH_SIZE]; /* The parent hash of l1_head. */

@@ -227,6 +227,8 @@ void ctl_print_member_event(FILE *out, const cJSON *event, int width);
 #define CTL_HALT_SIZE 768
 /* Describes a halt with its reason, its author and its start time. */
 void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size);
+/* Prints the blocks that a halt keeps from L1, and how to post them. Prints nothing if there are none. */
+void ctl_print_unposted(FILE *out, const struct conductor_status *status);
 /* The buffer size for ctl_format_time, which writes local time with milliseconds. */
 #define CTL_TIME_SIZE 96
 void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);

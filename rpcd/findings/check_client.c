@@ -1,12 +1,12 @@
 /* Checks the kind of consensus client, and the faults that keep it from importing blocks. */
 #include "rpcd/findings/findings.h"
 
+#include "rpcd/report/phrase.h"
 #include "shared/base/manual.h"
 #include "shared/config/jwt_secret.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
 /* Since Isthmus, a byte of transaction data costs at least this much gas, so the gas limit bounds the size of a
  * block. */
@@ -90,14 +90,12 @@ static void check_txpool(struct doctor_report *r, const struct conductor_status 
 
 /* Reports a hard fork that this release does not know. The finding is a warning until the fork activates. Afterwards it
  * is only advice, because a chain with custom forks would otherwise never pass doctor. */
-static void check_forks(struct doctor_report *r, const struct conductor_status *s)
+static void check_unknown_fork(struct doctor_report *r, const struct conductor_status *s)
 {
-    const time_t activation = (time_t)s->unknown_fork.time_s;
-    struct tm tm;
-    char when[32];
-    if (activation == 0 || gmtime_r(&activation, &tm) == NULL ||
-        strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
+    char when[32] = "";
+    if (s->unknown_fork.time_s == 0)
         return;
+    phrase_add_time(when, sizeof when, s->unknown_fork.time_s);
     if (s->unknown_fork.is_active)
         doctor_advise(r, FINDING_UNKNOWN_FORK,
                       "upgrade to a release that knows it: see 'Hard forks' in " MANUAL_DIR "upgrading.md",
@@ -209,7 +207,7 @@ void doctor_check_client(struct doctor_report *r, const struct conductor_status 
     check_kind(r, s);
     check_engine(r, s);
     check_txpool(r, s);
-    check_forks(r, s);
+    check_unknown_fork(r, s);
     check_fault(r, s);
     if (s->client.is_in_first_reset)
         doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_STARTING,

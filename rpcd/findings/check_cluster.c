@@ -109,13 +109,14 @@ static void check_leader(struct doctor_report *r, const struct conductor_status 
 
 /* Reports a member whose op-node builds blocks without committing them, as op-node does from admin_overrideLeader until
  * its restart. The sign is an unsafe head far ahead of the consensus head. An op-node on another branch is excluded,
- * because it can be that far ahead without building anything. */
+ * because it can be that far ahead without building anything. So is a head that came from L1: after the sequencing
+ * window has expired, every op-node derives blocks that nobody has committed. */
 static void check_commits(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     /* Each log entry that the member has applied and this node has not may hold a committed block. */
     const uint64_t committed = s->consensus_head.number + saturating_sub(m->applied_index, s->applied_index);
     if (m->is_sequencing && (m->is_leader || m->is_current) && m->readiness != READY_OTHER_BRANCH &&
-        s->consensus_head.is_known && m->unsafe_head.number > committed + DOCTOR_LAG_BLOCKS)
+        s->consensus_head.is_known && m->unsafe_head.number > max_u64(committed, m->derived_number) + DOCTOR_LAG_BLOCKS)
         doctor_add(r, DOCTOR_ERROR, FINDING_UNCOMMITTED_BLOCKS,
                    s->halt.kind != HALT_NONE ? "restart op-node there with --sequencer.stopped: it ignores the halt"
                                              : "restart op-node there with --sequencer.stopped. Wait until the other "

@@ -1,34 +1,52 @@
 /* Reports the operator actions that affect the whole cluster: halts, drains, and pauses of all voters. */
+#include "rpcd/findings/check_batches.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
+#include "rpcd/report/phrase.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #define TO_CONTINUE(command) "when the chain may continue, run conductorctl " command " on any node"
 
-/* Writes " since TIME", or "" if the halt's start is unknown. The time is in UTC, because the status page and
- * conductorctl may run in different time zones. */
+/* Writes " since TIME", or "" if the halt's start is unknown. */
 static void describe_start(const struct status_halt *halt, char *ret, size_t size)
 {
-    const time_t since = (time_t)(halt->wall_ms / 1000);
-    struct tm tm;
-    if (since == 0 || gmtime_r(&since, &tm) == NULL || strftime(ret, size, " since %Y-%m-%d %H:%M:%S UTC", &tm) == 0)
-        ret[0] = '\0';
+    ret[0] = '\0';
+    if (halt->wall_ms < 1000)
+        return;
+    phrase_add(ret, size, " since ");
+    phrase_add_time(ret, size, halt->wall_ms / 1000);
+}
+
+/* Reports a halt in which no sequencer runs. `cause` follows the halt's start, and `command` ends the halt. */
+static void report_standstill(struct doctor_report *r, const struct conductor_status *s, const char *since,
+                              const char *cause, const char *command)
+{
+    char text[DOCTOR_TEXT_SIZE] = "", fix[DOCTOR_FIX_SIZE] = "";
+    phrase_add(text, sizeof text, "the chain is halted%s%s", since, cause);
+    phrase_add(fix, sizeof fix, "%s", command);
+    if (batches_are_held_back(s)) {
+        phrase_add(text, sizeof text, ". ");
+        batches_describe_unposted(s, text, sizeof text);
+        phrase_add(fix, sizeof fix, ". ");
+        batches_describe_posting(s, fix, sizeof fix);
+    }
+    doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, fix, "%s", text);
 }
 
 static void report_halt(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *sequencer = conductor_status_find_sequencer(s), *by = s->halt.by, *reason = s->halt.reason;
-    char since[48];
+    char since[48], order[DOCTOR_TEXT_SIZE];
+    snprintf(order, sizeof order, "%s%s%s%s", by[0] != '\0' ? ", by " : "", by, reason[0] != '\0' ? ": " : "", reason);
     describe_start(&s->halt, since, sizeof since);
     if (s->halt.kind == HALT_PAUSED && sequencer != NULL)
         doctor_add(r, DOCTOR_WARNING, FINDING_HALTED,
                    "to end this halt and restore failover, run conductorctl unpause --all",
                    "all conductors are paused%s. %s sequences without them, so there is no failover", since, sequencer);
     else if (s->halt.kind == HALT_PAUSED)
-        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, TO_CONTINUE("unpause --all"),
-                   "the chain is halted%s: the conductors were paused, and no sequencer runs", since);
+        report_standstill(r, s, since, ": the conductors were paused, and no sequencer runs",
+                          TO_CONTINUE("unpause --all"));
     else if (expected_blocks_despite_halt(s))
         doctor_add(r, DOCTOR_WARNING, FINDING_HALTED,
                    "do not resume while that sequencer can run, or the chain may fork. If the chain has gone back to a "
@@ -36,8 +54,7 @@ static void report_halt(struct doctor_report *r, const struct conductor_status *
                    "this cluster is halted%s, but a sequencer outside it has continued the chain%s%s", since,
                    reason[0] != '\0' ? ". The halt's reason: " : "", reason);
     else
-        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED, TO_CONTINUE("resume"), "the chain is halted%s%s%s%s%s", since,
-                   by[0] != '\0' ? ", by " : "", by, reason[0] != '\0' ? ": " : "", reason);
+        report_standstill(r, s, since, order, TO_CONTINUE("resume"));
 }
 
 static void report_drain(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)

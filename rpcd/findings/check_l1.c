@@ -6,9 +6,6 @@
 
 #include <inttypes.h>
 
-/* An L1 head older than this is stale. The limit equals 15 slots, and Ethereum never misses that many in a row. */
-#define L1_LAG_MAX_S 180
-
 static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
 {
     if (!s->safe_head.is_known || expected_outdated_heads(s->self))
@@ -100,6 +97,8 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s)
 {
     check_safe_head(r, s);
     check_l1_heads(r, s);
+    if (expected_derived_heads(s))
+        return;
     FOR_EACH_MEMBER (m, s)
         /* An op-node on another chain is skipped, because check_evidence.c reports it. */
         if (m->is_forked && m->readiness != READY_OTHER_CHAIN && !member_is_other_replica(m))

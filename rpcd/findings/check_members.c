@@ -137,7 +137,7 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     if (m->readiness == READY_WITNESS || m->readiness == READY_LOG_LAGS || member_disk_hangs(m))
         return;
     check_readiness(r, s, m);
-    if (!expected_outdated_heads(m))
+    if (!expected_outdated_heads(m) && !expected_derived_heads(s))
         check_lag(r, s, m);
 }
 
@@ -146,30 +146,4 @@ void doctor_check_members(struct doctor_report *r, const struct conductor_status
     FOR_EACH_MEMBER (m, s)
         if (!member_is_other_replica(m))
             check_member(r, s, m);
-}
-
-void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)
-{
-    const struct base_intervals pace = {.election_ms = s->election_timeout_ms};
-    /* The election timeout is unknown if the node runs an earlier release, or if its consensus process is down. */
-    if (pace.election_ms == 0)
-        return;
-    FOR_EACH_MEMBER (m, s) {
-        const uint64_t reported_ms = m->is_current && !member_is_other_replica(m) ? m->disk_ms : 0;
-        const uint64_t disk_ms = m->is_self ? s->disk_ms : reported_ms;
-        if (disk_ms >= LIMIT_DISK_HANG_MS)
-            doctor_add(r, DOCTOR_ERROR, FINDING_DISK_HANGS,
-                       "repair the disk of its --raft.storage.dir, or replace that node. Until then, keep the other "
-                       "voters running",
-                       "the disk of %s hangs: a write has taken %" PRIu64 " s so far, so it stores no blocks", m->id,
-                       disk_ms / 1000);
-        else if (disk_ms > limit_slow_disk_ms(&pace))
-            doctor_add(
-                r, DOCTOR_WARNING, FINDING_SLOW_DISK,
-                "put --raft.storage.dir on a dedicated local disk with power-loss protection",
-                "%.100s takes %" PRIu64
-                " ms to write and fsync. A vote needs two such writes, which exceed the election timeout of %" PRIu64
-                " ms, so a failover that needs its vote takes longer",
-                m->id, disk_ms, pace.election_ms);
-    }
 }

@@ -179,6 +179,8 @@ static void check_unreadable_commit(struct doctor_report *r, const struct conduc
 /* Reports the readiness reasons that no other check explains. */
 static void check_readiness(struct doctor_report *r, const struct conductor_status *s)
 {
+    if (s->readiness != READY_SPLIT_BRAIN && expected_derived_heads(s))
+        return;
     if (s->readiness == READY_SPLIT_BRAIN)
         doctor_add(r, DOCTOR_ERROR, FINDING_SPLIT_BRAIN,
                    "look for the cluster that sequences. If it has a leader, stop this conductor, move its storage "
@@ -273,7 +275,14 @@ static void check_flashblocks(struct doctor_report *r, const struct conductor_st
 
 void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s)
 {
-    if (s->retained.is_capped)
+    if (s->retained.is_index_full)
+        doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_FULL,
+                   "check that op-batcher is running, because payloads are retained until they are safe",
+                   "this node retains only the newest %" PRIu64
+                   " blocks, because the block index is full. Older unsafe blocks cannot be replayed if all execution "
+                   "clients lose them",
+                   s->retained.blocks);
+    else if (s->retained.is_capped)
         doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_FULL,
                    "check that op-batcher is running, because payloads are retained until they are safe. Otherwise "
                    "raise --raft.keep-bytes, or free space on the disk of --raft.storage.dir",

@@ -43,7 +43,8 @@ bool expected_blocks_despite_halt(const struct conductor_status *s)
 {
     /* kona-node can be a block or two ahead after the commits that the halt has rejected. */
     return s->halt.kind == HALT_ORDERED && s->consensus_head.is_known &&
-           s->node_head.number > s->consensus_head.number + 2 && s->node_head.number > s->safe_head.number;
+           s->node_head.number > s->consensus_head.number + 2 &&
+           s->node_head.number > max_u64(s->safe_head.number, s->self->derived_number);
 }
 
 static bool has_stale_unsafe_head(const struct member_status *m)
@@ -108,12 +109,19 @@ bool expected_catch_up(const struct conductor_status *s, const struct member_sta
     return makes_progress && has_stale_unsafe_head(m) && (!m->is_behind || has_stale_unsafe_head(leader));
 }
 
+bool expected_derived_heads(const struct conductor_status *s)
+{
+    return s->window.has_expired;
+}
+
 bool expected_ready(const struct conductor_status *s, const struct member_status *m)
 {
     if (m->readiness == READY_UNHEALTHY) {
         const bool fails_only_by_age = m->failing != 0 && (m->failing & ~HEALTH_BITS_OF_AGE) == 0;
-        return fails_only_by_age && (expected_no_blocks(s) || expected_catch_up(s, m));
+        return fails_only_by_age && (expected_no_blocks(s) || expected_catch_up(s, m) || expected_derived_heads(s));
     }
+    if (m->readiness == READY_LAGGING || m->readiness == READY_OTHER_BRANCH || m->readiness == READY_AWAITS_EVIDENCE)
+        return expected_derived_heads(s);
     if (m->readiness == READY_PAUSED)
         return s->halt.kind == HALT_PAUSED;
     return m->readiness == READY_OK || m->readiness == READY_DRAINED || m->readiness == READY_REPLICA;

@@ -33,8 +33,11 @@ bool expected_block_is_overdue(const struct conductor_status *s);
 bool expected_catch_up(const struct conductor_status *s, const struct member_status *m);
 /* Returns whether the member's op-node is down or hangs, so that its reported heads are outdated. */
 bool expected_outdated_heads(const struct member_status *m);
-/* Returns whether the member is ready, or is unready only for an expected reason: a halt, a drain, or a head that is
- * stale while the leader builds the blocks missed during a halt or stall. */
+/* Returns whether the op-nodes' heads come from L1, because the sequencing window has expired. Each op-node then
+ * replaces its blocks at another moment, so a head that is behind or on another branch is no fault of that member. */
+bool expected_derived_heads(const struct conductor_status *s);
+/* Returns whether the member is ready, or is unready only for an expected reason: a halt, a drain, an expired
+ * sequencing window, or a head that is stale while the leader builds the blocks missed during a halt or stall. */
 bool expected_ready(const struct conductor_status *s, const struct member_status *m);
 /* Returns whether op-node has received blocks from a sequencer outside the cluster during an ordered halt. */
 bool expected_blocks_despite_halt(const struct conductor_status *s);

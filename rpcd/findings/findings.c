@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum scope { SCOPE_NODE, SCOPE_CHAIN };
+enum scope { SCOPE_NODE, SCOPE_CHAIN, SCOPE_AHEAD };
 
 static const struct {
     const char *code, *runbook, *check;
@@ -31,6 +31,7 @@ __attribute__((format(printf, 5, 0))) static void add(struct doctor_report *r, e
     f->id = severity != DOCTOR_OK || remedy[0] != '\0' ? id : FINDING_NONE;
     f->severity = severity;
     f->is_outage = severity == DOCTOR_ERROR && kinds[id].scope == SCOPE_CHAIN;
+    f->is_ahead = severity != DOCTOR_OK && kinds[id].scope == SCOPE_AHEAD;
     f->code = kinds[f->id].code;
     f->runbook = kinds[f->id].runbook;
     f->check = kinds[id].check;
@@ -140,6 +141,8 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
         doctor_check_l1(r, s);
         doctor_check_evidence(r, s);
     }
+    doctor_check_forks(r, s);
+    doctor_check_batches(r, s);
     doctor_check_disks(r, s);
     doctor_check_links(r, s);
     return r;

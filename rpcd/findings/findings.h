@@ -25,6 +25,7 @@ struct doctor_finding {
     enum finding_id id;
     enum doctor_severity severity;
     bool is_outage;             /* As far as this node can tell, no blocks are being committed, or none published. */
+    bool is_ahead;              /* The finding warns of a failure that will hit every sequencer at once. */
     const char *code, *runbook; /* The stable code and its runbook link, both "" for FINDING_NONE. */
     const char *check;
     const char *advice; /* A suggested improvement although nothing is wrong, or "". */
@@ -80,7 +81,11 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s);
 /* Checks whether the voters could confirm an L1 reorg. Also reports faulty L1 endpoints, and op-nodes that are shared
  * by several members or follow another chain. */
 void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s);
-/* Checks for disks that are slow or hang. */
+/* Checks whether all members' clients have the same hard forks and rollup config. */
+void doctor_check_forks(struct doctor_report *r, const struct conductor_status *s);
+/* Checks the sequencing window, and for answers that end op-batcher. */
+void doctor_check_batches(struct doctor_report *r, const struct conductor_status *s);
+/* Checks for disks that are slow, hang or are nearly full. */
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_links(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_node. They report the node's wait reason and hold-down, and problems with its retained

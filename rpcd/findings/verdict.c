@@ -74,6 +74,9 @@ static void append_impact(const struct conductor_status *s, enum finding_id outa
     case FINDING_UNCOMMITTED_BLOCKS:
         APPEND(v, "consensus does not protect the chain");
         return;
+    case FINDING_SEQUENCING_WINDOW_EXPIRED:
+        APPEND(v, "the chain's new blocks are replaced by empty ones");
+        return;
     case FINDING_BLOCKS_NOT_PUBLISHED:
         APPEND(v, "new blocks are not published");
         return;

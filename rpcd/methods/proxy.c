@@ -1,5 +1,6 @@
 /* Proxies methods to op-node or the execution client, without changing parameters or results. Most of these methods are
  * served only while this node leads. */
+#include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
 #include "shared/base/err.h"
@@ -115,9 +116,21 @@ static void read_answer(void *ctx)
     a->rc = jsonrpc_parse_answer(a->body->data, a->body->len, &a->result, &a->error);
 }
 
+/* op-batcher exits if miner_setMaxDASize fails with one of the codes that JSON-RPC itself defines, so the members
+ * report such an answer. */
+static void note_miner_answer(const struct answer *a)
+{
+    const int code = jsonrpc_read_error_code(a->error);
+    const bool ends_batcher = code > JSONRPC_PARSE_ERROR && code <= JSONRPC_INVALID_REQUEST;
+    channels_notify_supervisor(a->call->app->channels, MSG_MINER_ANSWER,
+                               &(struct msg_miner_answer){.error = ends_batcher ? code : 0});
+}
+
 static void reply_answer(void *ctx)
 {
     struct answer *a = ctx;
+    if (a->rc >= 0 && a->call->msg.method->id == METHOD_SET_MAX_DA_SIZE)
+        note_miner_answer(a);
     if (a->rc < 0)
         rpc_reply_error(a->call, JSONRPC_SERVER, "%d %s", a->status,
                         a->status / 100 == 2 ? "answer is not JSON-RPC" : "from the upstream");

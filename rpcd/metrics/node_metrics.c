@@ -1,6 +1,7 @@
 #include "rpcd/metrics/node_metrics.h"
 
 #include "rpcd/metrics/histogram.h"
+#include "rpcd/metrics/outlook_metrics.h"
 #include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
@@ -320,9 +321,10 @@ static void put_chain(struct text *out, const struct page_consensus *p)
     metrics_put_gauge(out, "op_conductor_kept_bytes", "Total size of the retained payloads.", p->retained_bytes);
     metrics_put_gauge(out, "op_conductor_kept_limit_bytes",
                       "Retention cap: --raft.keep-bytes, or less if disk space is low.", p->retained_limit_bytes);
-    metrics_put_gauge(out, "op_conductor_kept_capped",
-                      "1 while payloads that are not yet safe have been evicted because of the retention cap.",
-                      p->retained_is_capped != 0);
+    metrics_put_gauge(
+        out, "op_conductor_kept_capped",
+        "1 while payloads that are not yet safe have been evicted by the retention cap or the full block index.",
+        p->retained_is_capped != 0);
     metrics_put_gauge(out, "op_conductor_unproven_reorg",
                       "1 while the chain is stalled because no quorum can confirm an L1 reorg.",
                       p->recovery.state == RECOVERY_UNPROVEN);
@@ -504,6 +506,8 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_shadow(out, status);
     put_l1_endpoint(out, &consensus, status->config->server_id);
     put_failover(out, &consensus, &supervisor, status->config->server_id);
+    metrics_put_outlook(out, &consensus, &find_member(&consensus, status->config->server_id)->report.outlook,
+                        clock_wall_ms() / 1000);
     metrics_put_gauge(out, "op_conductor_rpc_certificate_expiry_timestamp_seconds",
                       "Expiry time of the certificate of the RPC port; 0 without TLS.",
                       status->rpc_certificate_expires_s);

@@ -17,6 +17,7 @@
 
 #define STATUS_NEVER UINT64_MAX
 #define STATUS_PROCESSES_MAX 16
+#define STATUS_DIFFERENCES_MAX 8
 
 struct status_block {
     bool is_known;
@@ -36,6 +37,34 @@ struct status_process {
     uint64_t pid, incarnation, restarts, failures, uptime_ms;
 };
 
+/* In the next four structs, a time is STATUS_NEVER if there is none. */
+
+struct status_execution_fork {
+    bool differs;
+    const char *name;
+    uint64_t node_time_s, client_time_s, left_s;
+};
+
+struct status_disk {
+    uint64_t free_bytes, capacity_bytes, left_s; /* The capacity is 0 if the member does not report it. */
+};
+
+struct status_difference {
+    const char *name;
+    bool is_fork;
+    uint64_t left_s;
+    unsigned count;
+    struct {
+        const char *id, *value;
+    } of[CLUSTER_SERVERS_MAX];
+};
+
+struct status_window {
+    uint64_t size; /* 0 if the sequencing window is unknown. */
+    uint64_t used, left_s, safe_number, unsafe_blocks;
+    bool has_expired;
+};
+
 struct member_status {
     const char *id, *addr, *version, *refusal;
     enum reason_code refusal_reason;
@@ -45,6 +74,7 @@ struct member_status {
     bool is_self, is_leader, is_voter, is_replica, is_drained, is_awaited, is_forked, is_reachable;
     bool is_catching_up; /* The member has no vote, and cannot be promoted yet. Only the leader reports this. */
     uint64_t log_lag_ms, round_trip_ms, loss_per_10000; /* These are the leader's measurements. */
+    enum fork_readiness fork_readiness;
     bool has_report;
     bool is_current; /* The member is reachable, and its last status report is recent. */
 
@@ -63,6 +93,10 @@ struct member_status {
     uint64_t last_received; /* The newest block that op-node got without a replay, or 0 before release 0.5.0. */
     uint64_t clock_ms;      /* The member's wall clock at the moment when the status was produced, or 0 if unknown. */
     struct status_block unsafe_head;
+    uint64_t derived_number; /* The newest block that its op-node has derived from L1. */
+    struct status_execution_fork execution_fork;
+    struct status_disk disk;
+    int miner_error;
     struct status_chain chain;
     struct {
         enum l1_endpoint state; /* L1_ENDPOINT_COUNT if the member does not report its L1 endpoint. */
@@ -176,11 +210,21 @@ struct conductor_status {
     uint64_t stall_ms; /* The length of the current stall, or 0. Unlike head_unchanged_ms, it outlasts a restart. */
     struct status_recovery recovery;
     struct {
-        bool is_reported, is_capped;
+        bool is_reported, is_capped, is_index_full;
         uint64_t blocks, bytes, limit_bytes, damaged;
     } retained;
     unsigned discarded_count;
     struct status_range discarded[QUARANTINES_MAX];
+
+    /* The hard forks and the sequencing window, according to all members. */
+    unsigned difference_count;
+    struct status_difference differences[STATUS_DIFFERENCES_MAX];
+    struct {
+        const char *name;
+        uint64_t time_s, left_s;               /* The time is 0 if no fork is upcoming. */
+        unsigned counts[FORK_READINESS_COUNT]; /* The number of members in each state. */
+    } next_fork;
+    struct status_window window;
 
     struct {
         uint64_t age_ms;

@@ -5,6 +5,7 @@
 #include "rpcd/fields/member_name.h"
 #include "rpcd/report/conductor_status.h"
 #include "rpcd/report/status_names.h"
+#include "shared/base/min_max.h"
 #include "shared/proto/health_text.h"
 
 #include <string.h>
@@ -54,6 +55,17 @@ static const char *member_name(struct conductor_status *s, const cJSON *parent, 
 static uint64_t number(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     return get(s, parent, key, cJSON_Number) != NULL ? field_number(parent, key) : 0;
+}
+
+static uint64_t number_or_never(struct conductor_status *s, const cJSON *parent, const char *key)
+{
+    return get(s, parent, key, cJSON_Number) != NULL ? field_number(parent, key) : STATUS_NEVER;
+}
+
+static int error_code(struct conductor_status *s, const cJSON *parent, const char *key)
+{
+    const cJSON *item = get(s, parent, key, cJSON_Number);
+    return item != NULL ? item->valueint : 0;
 }
 
 static enum node_tristate tristate(struct conductor_status *s, const cJSON *parent, const char *key)
@@ -123,6 +135,20 @@ static void decode_failover(struct conductor_status *s, const cJSON *json, struc
     m->empty_blocks = number(s, json, "empty_blocks");
 }
 
+static void decode_member_outlook(struct conductor_status *s, const cJSON *json, struct member_status *m)
+{
+    const cJSON *fork = object(s, json, "execution_fork_difference"), *disk = object(s, json, "disk_space");
+    m->execution_fork = (struct status_execution_fork){.differs = fork != NULL,
+                                                       .name = text(s, fork, "name"),
+                                                       .node_time_s = number_or_never(s, fork, "node_time_s"),
+                                                       .client_time_s = number_or_never(s, fork, "client_time_s"),
+                                                       .left_s = number_or_never(s, fork, "left_s")};
+    m->disk = (struct status_disk){.free_bytes = number(s, disk, "free_bytes"),
+                                   .capacity_bytes = number(s, disk, "capacity_bytes"),
+                                   .left_s = number_or_never(s, disk, "left_s")};
+    m->miner_error = error_code(s, json, "miner_error");
+}
+
 static void decode_report(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
     const cJSON *l1 = m->is_self || m->level >= LEVEL_WITH_L1_ENDPOINT ? object(s, json, "l1_endpoint") : NULL;
@@ -141,23 +167,24 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->slow_commit_ms = number(s, json, "slow_commit_ms");
     m->commits_time_out = flag(s, json, "commits_time_out");
     m->unsafe_head = block(s, json, "unsafe_head");
+    /* Releases before 0.6.0 show only the safe head, which is lower with interop. */
+    m->derived_number = max_u64(number(s, json, "derived_number"), block(s, json, "safe_head").number);
     m->chain = chain(s, json);
     m->l1.state = status_value_of(NAMES_OF_ENDPOINT, text(s, l1, "state"), L1_ENDPOINT_COUNT);
     m->l1.chain_id = number(s, l1, "chain_id");
     m->l1.lag = number(s, l1, "lag");
     m->l1.lag_s = get(s, l1, "lag_s", cJSON_Number) != NULL ? number(s, l1, "lag_s") : m->l1.lag * L1_SLOT_S;
-    const cJSON *quota_code = get(s, l1, "quota_code", cJSON_Number);
-    m->l1.quota_code = quota_code != NULL ? quota_code->valueint : 0;
+    m->l1.quota_code = error_code(s, l1, "quota_code");
     m->l1.head = block(s, l1, "head");
     decode_rank_inputs(s, object(s, json, "fitness"), m);
     decode_failover(s, object(s, json, "failover"), m);
+    decode_member_outlook(s, json, m);
 }
 
 static void decode_member(struct conductor_status *s, const cJSON *json, struct member_status *m)
 {
     /* Release 0.1.0 lacks this key, so a missing value counts as connected. */
     const bool is_connected = tristate(s, json, "connected") != NODE_NO;
-    const bool was_seen = get(s, json, "contact_age_ms", cJSON_Number) != NULL;
     m->id = member_name(s, json, "id");
     m->addr = text(s, json, "addr");
     m->version = text(s, json, "version");
@@ -173,7 +200,7 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     m->is_forked = flag(s, json, "forked");
     m->refusal = text(s, json, "refusal");
     m->refusal_reason = membership_reason(text(s, json, "refusal_reason"), m->refusal);
-    m->contact_age_ms = was_seen ? number(s, json, "contact_age_ms") : STATUS_NEVER;
+    m->contact_age_ms = number_or_never(s, json, "contact_age_ms");
     m->exists = json != NULL;
     m->is_self = m->exists && strcmp(m->id, s->node) == 0;
     m->is_leader = s->has_leader && strcmp(m->id, s->leader_id) == 0;
@@ -360,6 +387,7 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->last_commit_us = number(s, json, "last_commit_us");
     s->retained.is_reported = retained != NULL;
     s->retained.is_capped = flag(s, retained, "capped");
+    s->retained.is_index_full = flag(s, retained, "index_full");
     s->retained.blocks = number(s, retained, "blocks");
     s->retained.bytes = number(s, retained, "bytes");
     s->retained.limit_bytes = number(s, retained, "limit_bytes");
@@ -416,6 +444,48 @@ static void decode_shadow(struct conductor_status *s, const cJSON *json)
     }
 }
 
+static void decode_difference(struct conductor_status *s, const cJSON *json, struct status_difference *d)
+{
+    d->name = text(s, json, "name");
+    d->is_fork = flag(s, json, "fork");
+    d->left_s = number_or_never(s, json, "left_s");
+    for (const cJSON *at = first(s, json, "members"); at != NULL && d->count < CLUSTER_SERVERS_MAX; at = at->next) {
+        d->of[d->count].id = member_name(s, at, "id");
+        d->of[d->count++].value = text(s, at, "value");
+    }
+}
+
+static void decode_next_fork(struct conductor_status *s, const cJSON *json)
+{
+    s->next_fork.name = text(s, json, "name");
+    s->next_fork.time_s = number(s, json, "time_s");
+    s->next_fork.left_s = number(s, json, "left_s");
+    for (enum fork_readiness state = FORK_READY; state < FORK_READINESS_COUNT; state++) {
+        const char *key = status_name_of(NAMES_OF_FORK_READINESS, state);
+        for (const cJSON *at = first(s, json, key); at != NULL; at = at->next) {
+            const struct member_status *m = member_find(s, cJSON_IsString(at) ? at->valuestring : "");
+            s->next_fork.counts[state]++;
+            if (m->exists)
+                s->members[m - s->members].fork_readiness = state;
+        }
+    }
+}
+
+static void decode_outlook(struct conductor_status *s, const cJSON *json)
+{
+    const cJSON *window = object(s, json, "sequencing_window");
+    for (const cJSON *at = first(s, json, "rollup_differences");
+         at != NULL && s->difference_count < STATUS_DIFFERENCES_MAX; at = at->next)
+        decode_difference(s, at, &s->differences[s->difference_count++]);
+    decode_next_fork(s, object(s, json, "next_fork"));
+    s->window = (struct status_window){.size = number(s, window, "size"),
+                                       .used = number(s, window, "used"),
+                                       .left_s = number(s, window, "left_s"),
+                                       .safe_number = number(s, window, "safe_number"),
+                                       .unsafe_blocks = number(s, window, "unsafe_blocks"),
+                                       .has_expired = flag(s, window, "expired")};
+}
+
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
 {
     *ret = (struct conductor_status){
@@ -429,6 +499,7 @@ void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
     decode_state(ret, json);
     decode_recovery(ret, json);
     decode_shadow(ret, json);
+    decode_outlook(ret, json);
 }
 
 void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret)

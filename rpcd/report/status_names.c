@@ -83,6 +83,8 @@ static const char *const shadow_modes[SHADOW_MODE_COUNT] = {[SHADOW_OFF] = "off"
                                                             [SHADOW_GIVING_HEAD] = "giving_head"};
 static const char *const go_states[GO_STATE_COUNT] = {
     [GO_NOT_CONFIGURED] = "none", [GO_UNREACHABLE] = "unreachable", [GO_PAUSED] = "paused", [GO_ACTIVE] = "active"};
+static const char *const fork_readiness[FORK_READINESS_COUNT] = {
+    [FORK_READY] = "ready", [FORK_NOT_READY] = "not_ready", [FORK_UNCHECKED] = "unchecked"};
 
 #define PICK(names, value) ((value) < sizeof(names) / sizeof((names)[0]) ? (names)[value] : NULL)
 
@@ -119,6 +121,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(shadow_modes, value);
     case NAMES_OF_GO_STATE:
         return PICK(go_states, value);
+    case NAMES_OF_FORK_READINESS:
+        return PICK(fork_readiness, value);
     case NAMES_OF_LIFECYCLE:
         return value < LIFE_STATE_COUNT ? lifecycle_state_name((enum lifecycle_state)value) : NULL;
     }

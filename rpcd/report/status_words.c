@@ -1,5 +1,6 @@
 #include "rpcd/report/status_words.h"
 
+#include "rpcd/report/phrase.h"
 #include "shared/proto/ready_reason.h"
 
 #define PICK(words, value) pick(words, sizeof(words) / sizeof((words)[0]), value)
@@ -95,4 +96,29 @@ const char *words_describe_health(const struct conductor_status *s)
     if (s->health_text[0] != '\0')
         return s->health_text;
     return s->health == HEALTH_REASON_COUNT ? s->health_name : words_describe_check(s->health);
+}
+
+static void list_members(const struct conductor_status *s, enum fork_readiness state, const char *label, char *buf,
+                         size_t size)
+{
+    const char *separator = label;
+    FOR_EACH_MEMBER (m, s) {
+        if (m->fork_readiness != state)
+            continue;
+        phrase_add(buf, size, "%s%s", separator, m->id);
+        separator = ", ";
+    }
+}
+
+void words_describe_next_fork(const struct conductor_status *s, char *buf, size_t size)
+{
+    const unsigned *counts = s->next_fork.counts;
+    phrase_add(buf, size, "%s at ", s->next_fork.name);
+    phrase_add_time(buf, size, s->next_fork.time_s);
+    phrase_add(buf, size, ", in ");
+    phrase_add_duration(buf, size, s->next_fork.left_s);
+    phrase_add(buf, size, "; %u of %u members ready", counts[FORK_READY],
+               counts[FORK_READY] + counts[FORK_NOT_READY] + counts[FORK_UNCHECKED]);
+    list_members(s, FORK_NOT_READY, "; not ready: ", buf, size);
+    list_members(s, FORK_UNCHECKED, "; unchecked: ", buf, size);
 }

@@ -17,5 +17,7 @@ const char *words_describe_member(const struct member_status *m);
 const char *words_describe_node(const struct conductor_status *s);
 /* Returns the result of the last health check of the node that sent the status, with details if it has them. */
 const char *words_describe_health(const struct conductor_status *s);
+/* Appends the name and time of the next hard fork, which must exist, and which members are ready for it. */
+void words_describe_next_fork(const struct conductor_status *s, char *buf, size_t size);
 
 #endif

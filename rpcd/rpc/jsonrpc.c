@@ -2,6 +2,7 @@
 
 #include "shared/base/err.h"
 
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -274,5 +275,18 @@ int jsonrpc_parse_answer(const char *text, size_t len, struct json_span *ret_res
     const bool has_error_object = ret_error->len > 0 && ret_error->at[0] == '{';
     if (rc < 0 || (ret_result->len == 0 && !has_error_object))
         return OC_ESYNTAX;
+    return 0;
+}
+
+int jsonrpc_read_error_code(struct json_span error)
+{
+    struct json_walk walk;
+    uint64_t magnitude;
+    if (error.len == 0 || !json_walk_start(&walk, jsonrpc_read(error)))
+        return 0;
+    while (json_next(&walk) > 0)
+        if (json_span_is(walk.name, "code") && walk.value.at[0] == '-' &&
+            json_u64_decode((struct json_span){walk.value.at + 1, walk.value.len - 1}, &magnitude) == 0)
+            return magnitude <= INT_MAX ? -(int)magnitude : 0;
     return 0;
 }

@@ -75,5 +75,7 @@ size_t jsonrpc_format_error(const struct jsonrpc_error *e, char *buf);
 /* Finds the result or the error object in a JSON-RPC response, and leaves the span of an absent one empty. Returns 0 or
  * OC_ESYNTAX. */
 int jsonrpc_parse_answer(const char *text, size_t len, struct json_span *ret_result, struct json_span *ret_error);
+/* Returns the code of such an error object, or 0 if the span is empty or has no negative code. */
+int jsonrpc_read_error_code(struct json_span error);
 
 #endif

@@ -11,6 +11,16 @@ bool heads_is_known(const struct block_id *block)
     return !block_id_equal(block, &none);
 }
 
+bool heads_are_usable(const struct page_consensus *c, const struct page_server *member)
+{
+    return member->report_age_ms <= LIMIT_UNREACHABLE_MS && !chain_id_differs(&member->report.facts.chain, &c->chain);
+}
+
+uint64_t heads_derived_number(const struct msg_status_report *r)
+{
+    return max_u64(r->safe_head.number, r->derivation.local_safe.number);
+}
+
 static uint64_t lag_s(const struct msg_health *h, uint64_t now_s, uint64_t timestamp)
 {
     return h->node_reachable != 0 && timestamp != 0 && now_s > timestamp ? now_s - timestamp : 0;
@@ -54,7 +64,7 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
         return (struct endpoint_lag){0};
     for (uint64_t i = 0; i < c->server_count; i++) {
         const struct msg_status_report *r = &c->servers[i].report;
-        if (c->servers[i].report_age_ms > LIMIT_UNREACHABLE_MS || chain_id_differs(&r->facts.chain, &c->chain))
+        if (!heads_are_usable(c, &c->servers[i]))
             continue;
         if (r->facts.endpoint_state == L1_ENDPOINT_OK) {
             highest = max_u64(highest, r->facts.endpoint.head.number);

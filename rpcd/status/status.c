@@ -99,6 +99,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
         END(ret->servers[i].id);
         END(ret->servers[i].addr);
         END(ret->servers[i].version);
+        client_outlook_sanitize(&ret->servers[i].report.outlook.clients);
     }
     return is_there;
 }

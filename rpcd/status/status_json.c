@@ -8,6 +8,7 @@
 #include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
+#include "rpcd/status/outlook_json.h"
 #include "rpcd/status/recovery_json.h"
 #include "rpcd/status/shadow_status.h"
 #include "rpcd/status/status.h"
@@ -128,9 +129,11 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
     put_block(o, true, &s->report.unsafe_head);
     text_put(o, ",\"safe_head\":");
     put_block(o, true, &s->report.safe_head);
+    text_put(o, ",\"derived_number\":%" PRIu64, heads_derived_number(&s->report));
     put_facts(o, p, s);
     put_rank_inputs(o, &s->report);
     put_failover(o, p, s);
+    outlook_put_member(o, &s->report.outlook, clock_wall_ms() / 1000);
     text_put(o, ",\"veto\":\"%s\"", status_name_of(NAMES_OF_VETO, s->report.split_brain.veto));
     text_put(o, ",\"applied_index\":%" PRIu64, s->report.applied_index);
     text_put(o, ",\"slow_commit_ms\":%" PRIu32 ",\"commits_time_out\":%s", s->report.replication.slow_commits.took_ms,
@@ -312,9 +315,9 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"l1_origins_unreadable\":%s", bool_text(p->lacks_origins != 0));
     text_put(o,
              ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64
-             ",\"capped\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64 "}",
+             ",\"capped\":%s,\"index_full\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64 "}",
              p->retained_count, p->retained_bytes, p->retained_limit_bytes, bool_text(p->retained_is_capped != 0),
-             p->quarantine_bytes, p->retained_damaged_total);
+             bool_text(p->index_is_capped != 0), p->quarantine_bytes, p->retained_damaged_total);
     recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);
@@ -402,6 +405,7 @@ void status_put_json(const struct status *s, struct text *out)
     failed_commits_put_json(&s->failed_commits, clock_mono_ms(), out);
     put_orders(out, &consensus, halt);
     put_other_cluster(out, &consensus.other_cluster);
+    outlook_put_cluster(out, &consensus, clock_wall_ms() / 1000);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"stall_ms\":%" PRId64, status_stall_ms(&supervisor));
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,

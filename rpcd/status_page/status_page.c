@@ -29,17 +29,32 @@ static void serve_file(const struct file *file, struct http_request *req)
     http_respond(req, 200, file->type, text, strlen(text));
 }
 
-static void put_next_step(const struct doctor_finding *next, struct text *o)
+static void put_finding(const struct doctor_finding *f, struct text *o)
 {
-    cJSON *json = next != NULL ? doctor_finding_to_json(next) : cJSON_CreateNull();
+    cJSON *json = f != NULL ? doctor_finding_to_json(f) : cJSON_CreateNull();
     char *text = cJSON_PrintUnformatted(json);
     if (text == NULL)
         o->failed = true;
-    text_put(o, ",\"next_step\":");
-    if (text != NULL)
+    else
         text_add(o, text, strlen(text));
     free(text);
     cJSON_Delete(json);
+}
+
+static void put_findings(const struct doctor_report *report, struct text *o)
+{
+    const char *comma = "";
+    text_put(o, ",\"next_step\":");
+    put_finding(doctor_next_step(report), o);
+    text_put(o, ",\"ahead\":[");
+    for (const struct doctor_finding *f = report->findings; f < report->findings + report->count; f++) {
+        if (!f->is_ahead)
+            continue;
+        text_put(o, "%s", comma);
+        put_finding(f, o);
+        comma = ",";
+    }
+    text_put(o, "]");
 }
 
 static void put_verdict(const struct conductor_status *s, const struct doctor_report *report, struct text *o)
@@ -57,7 +72,7 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     FOR_EACH_MEMBER (m, s)
         text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_member_state(s, m).code);
     text_put(o, "]");
-    put_next_step(doctor_next_step(report), o);
+    put_findings(report, o);
 }
 
 /* Writes the status together with its one-sentence verdict. The status is encoded and then decoded again, so that the

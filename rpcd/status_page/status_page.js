@@ -270,6 +270,20 @@
   }
 
   const sentence = text => /^(op-|conductor|--)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+  const span = seconds => seconds < 172800 ? age(seconds) : (seconds / 86400).toFixed(1) + ' days';
+  function showOutlook(status, ahead, next) {
+    const fork = status.next_fork, further = ahead.filter(f => f.text !== next?.text), unposted = status.sequencing_window;
+    const isHeldBack = unposted?.unsafe_blocks > 0 && !unposted.expired;
+    say(byId('halt').querySelector('.unposted'), isHeldBack ? 'Blocks that are not on L1 yet: ' + count(unposted.unsafe_blocks) + '. op-node replaces them with empty ones in about ' + span(unposted.left_s) + '.' : '');
+    byId('ahead').hidden = further.length === 0;
+    byId('ahead').querySelector('div').replaceChildren(...further.map(f => make('p', { class: f.severity === 'error' ? 's-bad' : 's-warn' }, sentence(f.text) + '. Runbook: ' + f.code)));
+    byId('fork').hidden = !fork;
+    if (!fork) return;
+    const total = fork.ready.length + fork.not_ready.length + fork.unchecked.length;
+    const list = (label, names) => names.length ? ' ' + label + ': ' + names.join(', ') + '.' : '';
+    say(byId('fork').querySelector('span'), fork.name + ' at ' + clock(fork.time_s * 1000) + ', in ' + span(fork.left_s));
+    say(byId('fork').querySelector('p'), fork.ready.length + ' of ' + total + ' members are ready.' + list('Not ready', fork.not_ready) + list('Unchecked', fork.unchecked));
+  }
   function showNotices(halt, next) {
     byId('halt').hidden = !halt;
     if (halt) {
@@ -325,6 +339,7 @@
     byId('verdict').dataset.level = last.level;
     document.title = (last.level === 'good' ? '' : last.level === 'warn' ? '⚠ ' : '✖ ') + self + ' · op-conductor';
     showNotices(status.halt, last.next_step);
+    showOutlook(status, last.ahead, last.next_step);
     showTiles(status);
     showPicture(all, status);
     showTables(all, status);

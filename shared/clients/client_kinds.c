@@ -1,5 +1,6 @@
 #include "shared/clients/client_kinds.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static const struct client clients[CLIENT_KIND_COUNT] = {
@@ -95,6 +96,18 @@ size_t client_supernode_url_length(const char *node_url)
             return (size_t)(slash + 1 - node_url);
     }
     return 0;
+}
+
+enum execution_kind execution_kind_detect(const char *version)
+{
+    /* The part before the slash is the program, such as "Geth" or "op-reth". The rest may be the operator's own text.
+     */
+    char program[32];
+    snprintf(program, sizeof program, "%s", version != NULL ? version : "");
+    program[strcspn(program, "/")] = '\0';
+    if (strcasestr(program, "geth") != NULL)
+        return EXECUTION_GETH;
+    return strcasestr(program, "reth") != NULL ? EXECUTION_RETH : EXECUTION_UNKNOWN;
 }
 
 enum client_error client_read_error(int code, const char *text)

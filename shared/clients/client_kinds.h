@@ -71,6 +71,12 @@ enum client_kind client_kind_parse(const char *text);
 /* Detects the client from userAgent in opp2p_self and from the result of optimism_version. Either may be NULL. */
 enum client_kind client_kind_detect(const char *user_agent, const char *version);
 
+/* The execution clients differ only in how they tell their fork times (healthd/checks/execution_forks.h). */
+enum execution_kind { EXECUTION_UNKNOWN, EXECUTION_GETH, EXECUTION_RETH };
+
+/* Detects the execution client from the result of web3_clientVersion, which may be NULL. */
+enum execution_kind execution_kind_detect(const char *version);
+
 /* op-supernode serves each chain at URL/CHAIN_ID, and this method at URL. */
 #define CLIENT_SUPERNODE_METHOD "heartbeat_check"
 /* Returns the length of URL and its slash if `node_url` has that form, and otherwise 0. */

@@ -112,6 +112,8 @@ struct endpoint_report {
 /* Ethereum's block time. Safety margins are defined as numbers of Ethereum blocks, and this constant converts them to
  * durations, which also apply to a faster L1. */
 #define L1_SLOT_S UINT64_C(12)
+/* An L1 head older than this is stale. The limit equals 15 slots, and Ethereum never misses that many in a row. */
+#define L1_LAG_MAX_S 180
 /* The number of L1 blocks after which an L1 block is assumed to be final. Ethereum normally needs at most 96. */
 #define L1_FINALITY_BLOCKS 128
 

@@ -3,6 +3,7 @@
 #define OC_SHARED_PROTO_CLIENT_REPORT_H
 
 #include "shared/proto/chain_facts.h"
+#include "shared/proto/rollup_rules.h"
 
 /* A fault that stops op-node until it is restarted or an operator intervenes. JSON calls this `trouble`. */
 enum client_fault {
@@ -24,11 +25,6 @@ enum engine_state { ENGINE_UNCHECKED, ENGINE_OK, ENGINE_UNREACHABLE, ENGINE_UNAU
 /* The result of the last call of txpool_status, without which healthd cannot warn about empty blocks. */
 enum txpool_state { TXPOOL_UNCHECKED, TXPOOL_OK, TXPOOL_UNREACHABLE, TXPOOL_REJECTED };
 
-struct hard_fork {
-    char name[32];
-    uint64_t time_s; /* The activation time, or 0 if there is no such fork. */
-};
-
 struct client_report {
     uint32_t kind;  /* An enum client_kind, which is CLIENT_AUTO until the client is identified. */
     uint32_t fault; /* An enum client_fault. */
@@ -45,8 +41,8 @@ struct client_report {
     uint64_t txpool; /* An enum txpool_state. */
     /* For QUIRK_RESTARTS_RESET: the client cannot sequence yet, and an admin call may still delay it. */
     uint32_t is_in_first_reset, may_restart_reset;
-    uint64_t is_supernode; /* --node.rpc names one of the chains of an op-supernode. */
-    struct hard_fork unknown_fork;
+    uint64_t is_supernode;         /* --node.rpc names one of the chains of an op-supernode. */
+    struct hard_fork unknown_fork; /* All zero if there is none. */
 };
 
 #endif

@@ -6,6 +6,7 @@
 #include "shared/proto/client_report.h"
 #include "shared/proto/health_reason.h"
 #include "shared/proto/messages_common.h"
+#include "shared/proto/outlook_report.h"
 
 #include <stdint.h>
 
@@ -56,6 +57,7 @@ struct msg_health {
     uint8_t ancestor_parent[HASH_SIZE]; /* The parent hash of facts.ancestor. */
     struct endpoint_report endpoint;
     struct client_report client;
+    struct client_outlook outlook;
     char text[TEXT_SIZE]; /* Describes the failing check, or is "" if there is none. */
 };
 

@@ -43,6 +43,10 @@ struct msg_note {
     char who[WHO_SIZE];
 };
 
+struct msg_miner_answer {
+    int64_t error; /* The JSON-RPC error code if op-batcher exits on it, and otherwise 0. */
+};
+
 /* Asks for the output of the managed op-node. */
 struct msg_node_log {
     uint64_t after;      /* Return the oldest lines after this sequence number. */

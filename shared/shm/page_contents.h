@@ -110,8 +110,9 @@ struct page_consensus {
     struct block_id last_good;
     struct recovery_advice recovery;
     struct safe_marks marks;
-    uint64_t lacks_origins;    /* The L1 origins of the newest blocks cannot be read. */
-    uint64_t mismatches_total; /* The log entries that were invalid or left the state machine inconsistent. */
+    struct block_id safe_mark_origin; /* The L1 origin of the block at the safe mark, or all zero if it is unknown. */
+    uint64_t lacks_origins;           /* The L1 origins of the newest blocks cannot be read. */
+    uint64_t mismatches_total;        /* The log entries that were invalid or left the state machine inconsistent. */
     struct quarantine quarantines[QUARANTINES_MAX];
     uint64_t quarantine_bytes;
     /* The number of blocks, counted back from the consensus head, that this node can replay to its op-node. */
@@ -120,6 +121,7 @@ struct page_consensus {
     uint64_t retained_damaged_total;
     uint64_t retained_limit_bytes; /* The effective retention cap: the configured one, or less if disk space is low. */
     uint64_t retained_is_capped;   /* The retention cap has evicted payloads of blocks that are still not safe. */
+    uint64_t index_is_capped;      /* The full block index has dropped such blocks, and with them their payloads. */
     uint64_t disk_bytes;
     uint64_t disk_ms;               /* The recent duration of a durable write to the Raft log. */
     uint64_t certificate_expires_s; /* When this node's mTLS certificate expires, in Unix time, or 0 without mTLS. */

@@ -19,6 +19,7 @@
 #include "supervisor/conductor/health_log.h"
 #include "supervisor/conductor/incident/holes.h"
 #include "supervisor/conductor/observe/member_contact.h"
+#include "supervisor/conductor/observe/miner_answers.h"
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/record_holes.h"
 #include "supervisor/conductor/record_incidents.h"
@@ -75,6 +76,7 @@ struct conductor {
     struct holes holes;
     struct incidents incidents;
     struct health_log health_log;
+    struct miner_answers miner_answers;
 };
 
 static inline int conductor_send(struct conductor *c, enum proc_role to, enum msg_type type, uint64_t request_id,

@@ -153,6 +153,13 @@ static void take_command(struct opnode *o, uint64_t id, const char *method)
     }
 }
 
+/* No decision depends on the execution client's forks, so it does not tell them. */
+static bool asks_for_forks(const char *method)
+{
+    return request_is(method, "web3_clientVersion") || request_is(method, "eth_config") ||
+           request_is(method, "debug_chainConfig");
+}
+
 void opnode_request(struct opnode *o, uint64_t id, const char *body)
 {
     struct world *w = o->host->world;
@@ -163,6 +170,8 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
         return;
     else if (o->foreign.is_on)
         opnode_answer_as_foreign(o, id, method);
+    else if (asks_for_forks(method))
+        answer_error(w, id, "the method does not exist");
     else if (strncmp(method, "eth_", strlen("eth_")) == 0 || request_is(method, "txpool_status"))
         ask_client(o, id, method);
     else if (request_is(method, "optimism_syncStatus"))

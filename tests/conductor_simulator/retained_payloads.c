@@ -141,6 +141,12 @@ struct retention_status retention_poll_status(struct storage *storage)
     return state;
 }
 
+struct disk_space retention_disk_space(struct storage *storage)
+{
+    (void)storage;
+    return (struct disk_space){0};
+}
+
 bool retention_has_block(struct storage *storage, const struct block_id *block)
 {
     struct shelf *s = shelf_of(storage->host);

@@ -248,9 +248,11 @@ def test_described(clusters):
         assert set(Described(node).methods) == set(d.methods) - proxied
 
         cl.wait_for(lambda: node.status()["client"], 15, "op-node to answer")
-        node.node_call("sim_set", {"future_time": 2_100_000_000})
+        node.node_call("sim_set", {"future_time": 2_100_000_000, "el_kind": 1})
         node.ctl("restart", "healthd", "--yes")  # so that it reads the rollup config now
         cl.wait_for(lambda: (d.call(node, "conductor_status")["client"] or {}).get("unknown_fork"), 15, "the fork")
+        cl.wait_for(lambda: any((member["record"] or {}).get("execution_fork_difference")
+                                for member in d.call(node, "conductor_status")["servers"]), 30, "the client to lack it")
 
         rewind(d, c)
         shadow(d, clusters)

@@ -57,6 +57,10 @@
     X(last_batched, "the batcher is down: no block above this number gets a batch (0: it works)")                      \
     X(cross_safe_at, "as with interop: safe_l2 and finalized_l2 stay at this block, and local_safe_l2 goes on")        \
     X(future_time, "the rollup config schedules a fork named future for this Unix time")                               \
+    X(jovian_time, "the rollup config schedules Jovian for this Unix time")                                            \
+    X(el_jovian_time, "the execution client's genesis file schedules Jovian for this Unix time")                       \
+    X(el_kind, "how it tells its forks: 0 not at all, 1 as op-geth, 2 as op-reth, 3 as an op-reth before Jovian")      \
+    X(no_miner_api, "the execution client does not serve miner_setMaxDASize")                                          \
     X(seq_window, "a block without a batch that many L1 blocks after its origin is derived empty (0: never)")          \
     X(no_l1, "op-node hears nothing of L1: a running sequencer goes on, one that is started builds nothing")           \
     X(commit_old_block, "commit a rival of an older block instead of the next one, again and again")                   \

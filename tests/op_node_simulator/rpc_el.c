@@ -171,18 +171,58 @@ static void do_pool_status(struct sim *s, struct rpc_call *call, struct json_spa
     rpc_result(call, text);
 }
 
+enum el_kind { EL_SILENT, EL_GETH, EL_RETH, EL_OLD_RETH };
+
 static void do_client_version(struct sim *s, struct rpc_call *call, struct json_span params)
 {
-    (void)s;
+    const int64_t kind = s->mis.value[SW_el_kind];
     (void)params;
-    rpc_result(call, "\"op-node-sim\"");
+    if (kind == EL_SILENT)
+        rpc_result(call, "\"op-node-sim\"");
+    else
+        rpc_result(call, kind == EL_GETH ? "\"Geth/op-node-sim\"" : "\"reth/op-node-sim\"");
+}
+
+static void refuse_method(struct rpc_call *call)
+{
+    rpc_error(call, -32601, "the method does not exist/is not available");
+}
+
+static void do_chain_config(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    char fork[48] = "", text[96];
+    (void)params;
+    if (s->mis.value[SW_el_jovian_time] != 0)
+        snprintf(fork, sizeof fork, ",\"jovianTime\":%" PRId64, s->mis.value[SW_el_jovian_time]);
+    snprintf(text, sizeof text, "{\"chainId\":901%s}", fork);
+    if (s->mis.value[SW_el_kind] == EL_SILENT)
+        refuse_method(call);
+    else
+        rpc_result(call, text);
+}
+
+static void do_config(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    const int64_t time_s = s->mis.value[SW_el_kind] == EL_RETH ? s->mis.value[SW_el_jovian_time] : 0;
+    const bool is_upcoming = time_s > (int64_t)(chain_head(s->chain)->slot_ms / 1000);
+    char next[48] = "null", text[192];
+    (void)params;
+    if (is_upcoming)
+        snprintf(next, sizeof next, "{\"activationTime\":%" PRId64 "}", time_s);
+    snprintf(text, sizeof text, "{\"current\":{\"activationTime\":%" PRId64 "},\"next\":%s,\"last\":%s}",
+             is_upcoming ? 0 : time_s, next, next);
+    if (s->mis.value[SW_el_kind] == EL_SILENT)
+        refuse_method(call);
+    else
+        rpc_result(call, text);
 }
 
 static void do_set_max_da_size(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     struct json_span item;
-    (void)s;
-    if (rpc_param(call, params, 0, &item) && rpc_param(call, params, 1, &item))
+    if (s->mis.value[SW_no_miner_api])
+        refuse_method(call);
+    else if (rpc_param(call, params, 0, &item) && rpc_param(call, params, 1, &item))
         rpc_result_bool(call, true);
 }
 
@@ -192,6 +232,8 @@ const struct rpc_method rpc_el_methods[] = {
     {"eth_getBlockByHash", rpc_el_block_by_hash},
     {"eth_syncing", do_syncing},
     {"eth_chainId", rpc_el_chain_id},
+    {"eth_config", do_config},
+    {"debug_chainConfig", do_chain_config},
     {"net_peerCount", do_peer_count},
     {"admin_peers", do_admin_peers},
     {"txpool_status", do_pool_status},

@@ -162,9 +162,13 @@ static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_s
     (void)params;
     char l1[HASH_TEXT_BYTES], l2[HASH_TEXT_BYTES], out[1024];
     const struct block_ref *genesis = &s->genesis;
-    char fork[48] = "";
+    char fork[96] = "";
+    const int64_t window = s->mis.value[SW_seq_window] != 0 ? s->mis.value[SW_seq_window] : 3600;
     if (s->mis.value[SW_future_time] != 0)
         snprintf(fork, sizeof fork, ",\"future_time\":%" PRIu64, (uint64_t)s->mis.value[SW_future_time]);
+    if (s->mis.value[SW_jovian_time] != 0)
+        snprintf(fork + strlen(fork), sizeof fork - strlen(fork), ",\"jovian_time\":%" PRId64,
+                 s->mis.value[SW_jovian_time]);
     hash_to_text(genesis->l1.hash, l1);
     hash_to_text(genesis->hash, l2);
     snprintf(out, sizeof out,
@@ -172,12 +176,12 @@ static void do_rollup_config(struct sim *s, struct rpc_call *call, struct json_s
              "},\"l2\":{\"hash\":\"%s\",\"number\":0},\"l2_time\":%" PRIu64
              ",\"system_config\":{\"batcherAddr\":\"0x00000000000000000000000000000000000000b1\","
              "\"overhead\":\"0x%064x\",\"scalar\":\"0x%064x\",\"gasLimit\":30000000}},"
-             "\"block_time\":%u,\"max_sequencer_drift\":600,\"seq_window_size\":3600,\"channel_timeout\":300,"
+             "\"block_time\":%u,\"max_sequencer_drift\":600,\"seq_window_size\":%" PRId64 ",\"channel_timeout\":300,"
              "\"l1_chain_id\":%d,\"l2_chain_id\":%d,\"batch_inbox_address\":"
              "\"0xff00000000000000000000000000000000000901\",\"deposit_contract_address\":"
              "\"0x00000000000000000000000000000000000000d1\"%s}",
              l1, genesis->l1.number, l2, s->cfg.genesis_time, 0, 1,
-             s->cfg.block_time_ms < 1000 ? 1 : s->cfg.block_time_ms / 1000, L1_CHAIN_ID, L2_CHAIN_ID, fork);
+             s->cfg.block_time_ms < 1000 ? 1 : s->cfg.block_time_ms / 1000, window, L1_CHAIN_ID, L2_CHAIN_ID, fork);
     rpc_result(call, out);
 }
 

@@ -378,6 +378,26 @@ def test_states(clusters, chromium):
         c.wait_blocks(2, 30)
 
 
+def test_warnings_ahead(clusters, chromium):
+    """A halt is the next step, and the page still shows the next fork, who lacks it, and the blocks that wait for L1."""
+    with clusters.running(block_time_ms=500) as c, browser.chromium(chromium) as page:
+        leader, odd = c.leader(), c.nodes[2]
+        page.load(f"http://127.0.0.1:{leader.rpc_port}/")
+        time_s = int(time.time()) + 7 * 86400
+        for node in c.nodes:
+            fork = {} if node is odd else {"jovian_time": time_s, "el_jovian_time": time_s}
+            node.node_call("sim_set", {"el_kind": 1, "last_batched": 1, **fork})
+        c.wait_blocks(3, 30)
+        leader.call("conductor_halt", "a drill")
+        page.wait(f"{text_of('#fork p')} === '2 of 3 members are ready. Not ready: {odd.name}.'", 30, "the next fork")
+        assert page.run(text_of("#fork h2 span")).endswith("in 7.0 days")
+        page.wait(f"{text_of('#ahead')}.includes('not scheduled on {odd.name}')", 10, "the difference")
+        assert "not on L1 yet" in page.run(text_of("#halt")) and "URL of the leader" in page.run(text_of("#next"))
+        check_fit(page, "with warnings")
+        odd.node_call("sim_set", {"jovian_time": time_s, "el_jovian_time": time_s})
+        page.wait("document.getElementById('ahead').hidden", 30, "the end of the warning")
+
+
 def test_with_tokens(clusters, chromium):
     """A browser logs in with the token for reading, and then shows the page."""
     with clusters.running(nodes=1, block_time_ms=500, tokens=True) as c, browser.chromium(chromium) as page:

@@ -158,7 +158,7 @@ def check_manual(pages):
 
 
 def check_known_forks(page):
-    source = (ROOT / "healthd/checks/forks.c").read_text(encoding="utf-8")
+    source = (ROOT / "shared/proto/rollup_rules.c").read_text(encoding="utf-8")
     known = re.findall(r'"([^"]+)"', re.search(r"KNOWN_FORKS\[\] = \{(.*?)\}", source, re.S).group(1))
     listed = re.findall(r"`([^`]+)`", page.partition("knows these forks:")[2].partition("\n\n")[0])
     if listed != known:

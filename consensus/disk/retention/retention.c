@@ -280,6 +280,15 @@ struct retention_status retention_poll_status(struct storage *s)
     return state;
 }
 
+struct disk_space retention_disk_space(struct storage *s)
+{
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    const struct disk_space space = r->space;
+    pthread_mutex_unlock(&r->mutex);
+    return space;
+}
+
 bool retention_has_block(struct storage *s, const struct block_id *block)
 {
     struct retention *r = s->segments.retention.ctx;

@@ -36,6 +36,7 @@
 #define OC_CONSENSUS_DISK_RETENTION_RETENTION_H
 
 #include "consensus/disk/storage.h"
+#include "shared/proto/outlook_report.h"
 
 /* Starts retention. Pass this function to storage_open as storage_options.start_retention. */
 int retention_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks);
@@ -68,6 +69,8 @@ struct retention_status {
     bool is_writing;            /* A block from retention_store_block is still waiting to be written. */
 };
 struct retention_status retention_poll_status(struct storage *s);
+/* Returns what the retention thread has last measured, which it does at every feature level. */
+struct disk_space retention_disk_space(struct storage *s);
 
 /* Returns true if the block is in a log segment or a retained file. Only the in-memory index is consulted, so a damaged
  * block counts as present until a read or the background verification reaches it. */

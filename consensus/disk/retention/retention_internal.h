@@ -22,6 +22,7 @@ struct retention {
     struct retention_policy policy;
     bool has_policy, is_stopping;
     uint64_t free_bytes;
+    struct disk_space space; /* The last measurement. Unlike free_bytes, it does not anticipate a deletion. */
     /* The counters that retention_poll_status reports. See struct retention_status. */
     uint64_t lost_number, evicted_number, changes, damaged_total, log_damaged_total;
     struct retention_read reads[RETENTION_READS_MAX]; /* Queued reads. The first reads_done of them are complete. */

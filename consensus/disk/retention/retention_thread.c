@@ -246,8 +246,10 @@ static void measure_space(struct retention *r)
 {
     pthread_mutex_unlock(&r->mutex);
     uint64_t free_bytes = disk_file_free_bytes(r->dir_fd);
+    const struct disk_space space = disk_file_measure_space(r->dir_fd);
     pthread_mutex_lock(&r->mutex);
     r->free_bytes = free_bytes;
+    r->space = space;
     r->measured_ms = clock_mono_ms();
 }
 

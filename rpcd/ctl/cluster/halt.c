@@ -173,6 +173,8 @@ static void print_outcome(const struct ctl_request *req, const struct conductor_
         (void)cJSON_AddItemToObject(root, "halt", cJSON_Duplicate(field_get(status->json, "halt"), true));
         (void)cJSON_AddItemToObject(root, "unsafe_head", cJSON_Duplicate(field_get(status->json, "unsafe_head"), true));
         (void)cJSON_AddBoolToObject(root, "sequencing", conductor_status_find_sequencer(status) != NULL);
+        (void)cJSON_AddItemToObject(root, "sequencing_window",
+                                    cJSON_Duplicate(field_get(status->json, "sequencing_window"), true));
         ctl_print_json_line(root);
         cJSON_Delete(root);
         (void)print_unreachable_members(req, status);
@@ -187,6 +189,8 @@ static void print_outcome(const struct ctl_request *req, const struct conductor_
         printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (status->consensus_head.is_known)
         printf("the last block is %" PRIu64 " %s\n", status->consensus_head.number, status->consensus_head.hash);
+    if (!status->halt.is_superseded)
+        ctl_print_unposted(stdout, status);
     printf("%s\n", status->halt.is_superseded ? "this cluster is superseded: see conductorctl doctor"
                                               : "to end the halt: conductorctl resume");
 }

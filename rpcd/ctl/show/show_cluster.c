@@ -1,5 +1,6 @@
 /* Prints the cluster's members as a table, based on the status of one node. */
 #include "rpcd/ctl/conductorctl.h"
+#include "rpcd/findings/check_batches.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/verdict.h"
 #include "rpcd/report/phrase.h"
@@ -53,6 +54,16 @@ void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size)
                  halt->by[0] != '\0' ? " by " : "", halt->by, when);
 }
 
+void ctl_print_unposted(FILE *out, const struct conductor_status *status)
+{
+    char blocks[DOCTOR_TEXT_SIZE] = "", posting[DOCTOR_FIX_SIZE] = "";
+    if (!batches_are_held_back(status))
+        return;
+    batches_describe_unposted(status, blocks, sizeof blocks);
+    batches_describe_posting(status, posting, sizeof posting);
+    fprintf(out, "%s\n%s\n", blocks, posting);
+}
+
 static void print_halt(FILE *out, const struct conductor_status *s)
 {
     char text[CTL_HALT_SIZE];
@@ -77,6 +88,7 @@ static void print_halt(FILE *out, const struct conductor_status *s)
                 "WARNING: %s still sequences, but the cluster commits none of its blocks. If this persists, call "
                 "admin_stopSequencer on its op-node\n",
                 sequencer);
+    ctl_print_unposted(out, s);
 }
 
 static void print_notices(FILE *out, const struct conductor_status *s)

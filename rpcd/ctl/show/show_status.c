@@ -126,10 +126,20 @@ static const char *describe_process(const struct conductor_status *s, const stru
     return p->state == LIFE_REAPED ? "exited" : p->state_name;
 }
 
+static void print_next_fork(FILE *out, const struct conductor_status *s)
+{
+    char text[DOCTOR_TEXT_SIZE] = "";
+    if (s->next_fork.time_s == 0)
+        return;
+    words_describe_next_fork(s, text, sizeof text);
+    fprintf(out, "next hard fork: %s\n", text);
+}
+
 void ctl_print_status(FILE *out, const struct conductor_status *s)
 {
     print_verdict(out, s);
     ctl_print_cluster(out, s);
+    print_next_fork(out, s);
     fprintf(out, "\n");
     print_conductor(out, s);
     print_eligibility(out, s);

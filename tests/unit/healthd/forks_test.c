@@ -1,5 +1,6 @@
 /* Which entries of a rollup config count as unknown hard forks. */
 #include "healthd/checks/forks.h"
+#include "healthd/rpc/rollup_config.h"
 #include "tests/unit/shared/testing.h"
 
 #define NOW_S 1800000000
@@ -29,7 +30,11 @@ static void test_the_most_urgent_unknown_fork_is_found(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         cJSON *config = cJSON_Parse(rows[i].config);
         assert_non_null(config);
-        const struct hard_fork found = forks_find_unknown(config, NOW_S);
+        struct rollup_rules rules;
+        if (cJSON_IsObject(config))
+            assert_non_null(cJSON_AddNumberToObject(config, "seq_window_size", 3600));
+        rollup_config_parse(config, &rules);
+        const struct hard_fork found = forks_find_unknown(&rules, NOW_S);
         cJSON_Delete(config);
         assert_string_equal(found.name, rows[i].name);
         assert_int_equal(found.time_s, rows[i].time_s);

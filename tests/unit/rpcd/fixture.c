@@ -174,6 +174,7 @@ static int on_sup(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_PEER_STATE:
     case MSG_FOLLOWER_COMMIT:
+    case MSG_MINER_ANSWER:
         return 0;
     case MSG_KILL_NODE:
         f->end_request = msg->request_id;

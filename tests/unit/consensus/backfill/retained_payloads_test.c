@@ -267,6 +267,21 @@ static void a_reached_cap_is_an_alert_and_fetches_nothing(void **state)
     assert_int_equal(sent.wanted, 1);
 }
 
+static void a_full_block_index_caps_the_retention(void **state)
+{
+    (void)state;
+    enter_level_3();
+    const uint64_t first = block_index_history_first(state_block_index(node.core.state));
+    node.rewind.prune.highest_reported = first;
+    for (uint64_t number = HEAD + 1; number < first + BLOCK_INDEX_BLOCKS_MAX; number++)
+        apply(make_entry(number, 1, 1));
+    assert_false(retained_index_is_capped(&node.core, &node.backfill));
+    apply(make_entry(first + BLOCK_INDEX_BLOCKS_MAX, 1, 1));
+    assert_true(retained_index_is_capped(&node.core, &node.backfill));
+    node.rewind.prune.highest_reported = BLOCK_INDEX_BLOCKS_MAX / 2;
+    assert_false(retained_index_is_capped(&node.core, &node.backfill));
+}
+
 static void the_leader_is_asked_last_and_retries_back_off(void **state)
 {
     (void)state;
@@ -484,6 +499,7 @@ int main(void)
         TEST(the_window_holds_what_the_disk_lacks_until_it_is_stored),
         TEST(the_count_follows_the_head),
         TEST(a_reached_cap_is_an_alert_and_fetches_nothing),
+        TEST(a_full_block_index_caps_the_retention),
         TEST(the_leader_is_asked_last_and_retries_back_off),
         TEST(the_leader_is_asked_for_one_payload_at_a_time_and_not_for_long),
         TEST(backfill_stops_at_the_safe_block),

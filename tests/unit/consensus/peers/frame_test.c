@@ -324,7 +324,7 @@ static void a_status_report_carries_every_fact(void **state)
 /* What a status report has beyond those of release 0.3.0. */
 #define AFTER_SHADOW_BYTES                                                                                             \
     (sizeof(uint64_t) + sizeof(struct hole_report) + sizeof(struct split_brain_report) +                               \
-     sizeof(struct replication_report))
+     sizeof(struct replication_report) + sizeof(struct outlook_report))
 #define AFTER_ATTEMPT_BYTES (sizeof(struct incident_report) + sizeof(struct shadow_report) + AFTER_SHADOW_BYTES)
 #define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report) + AFTER_ATTEMPT_BYTES)
 
@@ -417,7 +417,7 @@ static void a_status_report_carries_the_split_brain_report(void **state)
     struct frame_report sent = {.valid = true, .report.split_brain = {VETO_OTHER_CLUSTER, {7, 8, 1, "b"}}}, got;
     (void)state;
     frame_put_report(&out, &sent);
-    out.payload_len -= sizeof sent.report.replication;
+    out.payload_len -= sizeof sent.report.replication + sizeof sent.report.outlook;
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.split_brain, &sent.report.split_brain, sizeof sent.report.split_brain);
     assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.split_brain, &got), 0);
@@ -434,10 +434,29 @@ static void a_status_report_carries_the_replication_report(void **state)
     (void)state;
     sent.report.replication.members[CLUSTER_SERVERS_MAX - 1] = (struct member_replication){9, 34000, {150, 120}};
     frame_put_report(&out, &sent);
+    out.payload_len -= sizeof sent.report.outlook;
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.replication, &sent.report.replication, sizeof sent.report.replication);
     assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.replication, &got), 0);
     assert_int_equal(got.report.replication.slow_commits.took_ms, 0);
+}
+
+static void a_status_report_carries_the_outlook(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true}, got;
+    struct outlook_report *outlook = &sent.report.outlook;
+    (void)state;
+    *outlook = (struct outlook_report){
+        .clients = {{1, {2}, {{"jovian", 3}}}, {4, 1, {"karst", 5}, 6}, {7, {8}}, 13, 14, 9}, {10, 11}, 12, -32601};
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.outlook, outlook, sizeof *outlook);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof *outlook, &got), 0);
+    assert_false(rollup_rules_are_known(&got.report.outlook.clients.rules));
+    memset(out.small + out.payload_len - sizeof *outlook, '\n', sizeof *outlook);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_string_equal(got.report.outlook.clients.execution.fork.name, "???????????????????????????????");
 }
 
 static void a_status_report_carries_the_shadow_report(void **state)
@@ -481,6 +500,7 @@ int main(void)
         cmocka_unit_test(a_status_report_carries_the_shadow_report),
         cmocka_unit_test(a_status_report_carries_the_split_brain_report),
         cmocka_unit_test(a_status_report_carries_the_replication_report),
+        cmocka_unit_test(a_status_report_carries_the_outlook),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,105 @@
+#include "healthd/checks/schedule_watch.h"
+
+#include "shared/base/clock.h"
+#include "shared/base/time_limits.h"
+
+#include <string.h>
+
+#define TIMEOUT_MS 5000
+
+static void on_version(void *ctx, const struct rpc_answer *a);
+
+static void ask(struct schedule_watch *w, const char *method, rpc_done_fn done)
+{
+    const char *url = w->uses_peer_check_url ? w->config->el_p2p_rpc : w->config->execution_rpc;
+    w->call = rpc_start(w->outbound, url, method, "[]", TIMEOUT_MS, done, w);
+}
+
+static void begin(struct schedule_watch *w)
+{
+    memset(&w->partial, 0, sizeof w->partial);
+    ask(w, "web3_clientVersion", on_version);
+}
+
+static void finish(struct schedule_watch *w)
+{
+    const struct config_healthd *c = w->config;
+    const bool has_other_url = c->el_p2p_rpc[0] != '\0' && strcmp(c->el_p2p_rpc, c->execution_rpc) != 0;
+    const bool is_told = execution_schedule_is_told(&w->partial);
+    if (!is_told && has_other_url && !w->uses_peer_check_url) {
+        w->uses_peer_check_url = true;
+        begin(w);
+        return;
+    }
+    if (is_told) {
+        w->schedule = w->partial;
+        w->misses = 0;
+        return;
+    }
+    w->uses_peer_check_url = false;
+    if (!execution_schedule_is_told(&w->schedule))
+        w->next_ns = clock_mono_ns() + SCHEDULE_RETRY_MS * MS_NS;
+}
+
+/* Returns false if the client is down or overloaded. The poll then ends. */
+static bool end_call(struct schedule_watch *w, const struct rpc_answer *a)
+{
+    w->call = NULL;
+    return rpc_is_final(a);
+}
+
+static void on_list(void *ctx, const struct rpc_answer *a)
+{
+    struct schedule_watch *w = ctx;
+    if (!end_call(w, a))
+        return;
+    execution_schedule_read_list(&w->partial, a->result);
+    finish(w);
+}
+
+static void on_times(void *ctx, const struct rpc_answer *a)
+{
+    struct schedule_watch *w = ctx;
+    if (!end_call(w, a))
+        return;
+    execution_schedule_read_times(&w->partial, a->result);
+    if (execution_schedule_is_told(&w->partial))
+        finish(w);
+    else
+        ask(w, "debug_chainConfig", on_list);
+}
+
+static void on_version(void *ctx, const struct rpc_answer *a)
+{
+    struct schedule_watch *w = ctx;
+    if (!end_call(w, a))
+        return;
+    w->partial.kind = a->rc == NODE_OK ? execution_kind_detect(cJSON_GetStringValue(a->result)) : w->schedule.kind;
+    if (w->partial.kind == EXECUTION_GETH)
+        ask(w, "debug_chainConfig", on_list);
+    else
+        ask(w, "eth_config", on_times);
+}
+
+void schedule_watch_note_check(struct schedule_watch *w, bool has_head, uint64_t now_ns)
+{
+    if (!has_head) {
+        schedule_watch_hurry(w);
+    } else if (w->call == NULL && now_ns >= w->next_ns) {
+        w->next_ns = now_ns + SCHEDULE_POLL_MS * MS_NS;
+        if (w->misses++ >= SCHEDULE_MISSES_MAX)
+            memset(&w->schedule, 0, sizeof w->schedule);
+        begin(w);
+    }
+}
+
+void schedule_watch_hurry(struct schedule_watch *w)
+{
+    w->next_ns = 0;
+}
+
+void schedule_watch_cancel(struct schedule_watch *w)
+{
+    rpc_cancel(w->call);
+    w->call = NULL;
+}

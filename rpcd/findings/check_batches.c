@@ -1,0 +1,107 @@
+/* Checks whether op-batcher can work, and whether blocks reach L1 within the sequencing window. */
+#include "rpcd/findings/check_batches.h"
+
+#include "rpcd/findings/expected_symptoms.h"
+#include "rpcd/report/phrase.h"
+#include "shared/base/min_max.h"
+
+#include <inttypes.h>
+
+#define METHOD_NOT_FOUND (-32601)
+
+bool batches_are_held_back(const struct conductor_status *s)
+{
+    return s->window.unsafe_blocks > 0 && !s->window.has_expired && conductor_status_find_sequencer(s) == NULL;
+}
+
+void batches_describe_unposted(const struct conductor_status *s, char *buf, size_t size)
+{
+    const struct status_window *w = &s->window;
+    if (w->unsafe_blocks == 1)
+        phrase_add(buf, size, "1 block (%" PRIu64 ") is not on L1 yet, and op-node replaces it with an empty one",
+                   w->safe_number + 1);
+    else
+        phrase_add(buf, size,
+                   "%" PRIu64 " blocks (%" PRIu64 " to %" PRIu64 ") are not on L1 yet, and op-node replaces them with "
+                   "empty ones",
+                   w->unsafe_blocks, w->safe_number + 1, w->safe_number + w->unsafe_blocks);
+    if (w->left_s == 0) {
+        phrase_add(buf, size, " at any moment");
+        return;
+    }
+    phrase_add(buf, size, " in about ");
+    phrase_add_duration(buf, size, w->left_s);
+}
+
+void batches_describe_posting(const struct conductor_status *s, char *buf, size_t size)
+{
+    phrase_add(
+        buf, size,
+        "op-batcher loads no blocks while no sequencer is active, but may still post some that it has loaded: stop "
+        "it if they must not reach L1. To post them all, restart it with only the URL of the leader%s%s%s in "
+        "--l2-eth-rpc and --rollup-rpc, and restore the list before the chain continues",
+        s->has_leader ? ", " : "", s->leader_id, s->has_leader ? "," : "");
+}
+
+static void report_closing(struct doctor_report *r, const struct conductor_status *s, enum doctor_severity severity)
+{
+    char text[DOCTOR_TEXT_SIZE] = "", fix[DOCTOR_FIX_SIZE] = "";
+    phrase_add(text, sizeof text, "the sequencing window is closing, with %" PRIu64 " of %" PRIu64 " L1 blocks used: ",
+               min_u64(s->window.used, s->window.size), s->window.size);
+    batches_describe_unposted(s, text, sizeof text);
+    if (batches_are_held_back(s) && expected_no_blocks(s))
+        batches_describe_posting(s, fix, sizeof fix);
+    else
+        phrase_add(fix, sizeof fix,
+                   "check that op-batcher runs, is funded, finds the active sequencer, and gets its transactions "
+                   "included. If it does, check the op-nodes' L1 and beacon endpoints");
+    doctor_add(r, severity, FINDING_SEQUENCING_WINDOW_CLOSING, fix, "%s", text);
+}
+
+/* No block is at risk, but the next one will have an old L1 origin. */
+static void advise_on_next_block(struct doctor_report *r, const struct status_window *w)
+{
+    char left[32] = "";
+    phrase_add_duration(left, sizeof left, w->left_s);
+    doctor_advise(
+        r, FINDING_SEQUENCING_WINDOW_CLOSING,
+        "let the chain continue before then, with op-batcher running. Later, it may need op-node's recover mode",
+        "all blocks are on L1, but the sequencing window of the next one ends in about %s", left);
+}
+
+static void check_window(struct doctor_report *r, const struct conductor_status *s)
+{
+    const struct status_window *w = &s->window;
+    if (w->has_expired)
+        doctor_add(
+            r, DOCTOR_ERROR, FINDING_SEQUENCING_WINDOW_EXPIRED,
+            "turn on recover mode in every sequencer's op-node with admin_setRecoverMode, then repair op-batcher "
+            "and restart it. New blocks stay only with both. The runbook says when to turn that mode off",
+            "the sequencing window has expired. No batch has reached L1 within %" PRIu64
+            " L1 blocks, so the op-nodes derive empty blocks in place of the sequencer's",
+            w->size);
+    else if (w->size == 0 || 3 * w->used < 2 * w->size)
+        return;
+    else if (w->unsafe_blocks > 0)
+        report_closing(r, s, 6 * w->used >= 5 * w->size ? DOCTOR_ERROR : DOCTOR_WARNING);
+    else
+        advise_on_next_block(r, w);
+}
+
+static void check_miner_api(struct doctor_report *r, const struct member_status *m)
+{
+    if (m->is_current && m->miner_error != 0)
+        doctor_add(r, DOCTOR_WARNING, FINDING_MINER_API_FAILING,
+                   "make its --execution.rpc serve the miner API, or take this member out of op-batcher's URLs. Then "
+                   "start op-batcher again",
+                   "the execution client of %s has answered op-batcher's miner_setMaxDASize with the error %d%s. "
+                   "op-batcher exits on that, so no block becomes safe",
+                   m->id, m->miner_error, m->miner_error == METHOD_NOT_FOUND ? " (method not found)" : "");
+}
+
+void doctor_check_batches(struct doctor_report *r, const struct conductor_status *s)
+{
+    check_window(r, s);
+    FOR_EACH_MEMBER (m, s)
+        check_miner_api(r, m);
+}
