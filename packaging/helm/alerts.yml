@@ -51,6 +51,10 @@ groups:
       - record: instance_server:op_conductor_silence_seconds
         expr: op_conductor_peer_contact_age_seconds or 0 * op_conductor_peer_queued_bytes + ignoring (server) group_left () (time() - process_start_time_seconds)
 
+      # This series is +Inf unless some clients disagree about a hard fork.
+      - record: job:op_conductor_fork_left_seconds
+        expr: min by (job) (op_conductor_rollup_config_left_seconds <= op_conductor_execution_fork_left_seconds or op_conductor_execution_fork_left_seconds)
+
       # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
       # Replace job!="" to restrict this copy of the alert to one cluster.
       - alert: OpConductorClusterDown
@@ -318,6 +322,107 @@ groups:
           description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
           runbook: docs/runbooks.md#opconductorkeptblockscapped
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorkeptblockscapped
+
+      # These two alerts wait, so that a rolling change raises neither.
+      - alert: OpConductorRollupConfigsDiffer
+        expr: max by (job) (op_conductor_rollup_config_differences) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The op-nodes of {{ $labels.job }} have different rollup configs"
+          description: "They disagree about a hard fork or another rule, so they may reject each other's blocks. `conductorctl doctor` says who has which value."
+          runbook: docs/runbooks.md#opconductorrollupconfigsdiffer
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrollupconfigsdiffer
+
+      - alert: OpConductorExecutionForkDiffers
+        expr: op_conductor_execution_fork_left_seconds < Inf
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The clients of {{ $labels.instance }} disagree about a hard fork in {{ $value | humanizeDuration }}"
+          description: "op-node and its execution client schedule different forks. If all members do, the chain stops at that time. `conductorctl doctor` names the fork."
+          runbook: docs/runbooks.md#opconductorexecutionforkdiffers
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorexecutionforkdiffers
+
+      # On the last day, a rolling change has half an hour. In the last hour, it has a minute.
+      - alert: OpConductorForkAtRisk
+        expr: job:op_conductor_fork_left_seconds < 3600 or (job:op_conductor_fork_left_seconds < 86400 and job:op_conductor_fork_left_seconds offset 30m < Inf)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Clients of {{ $labels.job }} apply different hard forks in {{ $value | humanizeDuration }}"
+          description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
+          runbook: docs/runbooks.md#opconductorforkatrisk
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+
+      - alert: OpConductorSequencingWindowClosing
+        expr: min by (job) (op_conductor_sequencing_window_left_seconds and op_conductor_sequencing_window_used_ratio >= 0.666) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Blocks of {{ $labels.job }} must reach L1 within {{ $value | humanizeDuration }}"
+          description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher. During a halt, it loads no blocks."
+          runbook: docs/runbooks.md#opconductorsequencingwindowclosing
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowclosing
+
+      - alert: OpConductorSequencingWindowEnds
+        expr: min by (job) (op_conductor_sequencing_window_left_seconds and op_conductor_sequencing_window_used_ratio >= 0.833) unless on (job) max_over_time(op_conductor_sequencing_window_expired[1m]) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Blocks of {{ $labels.job }} are replaced in {{ $value | humanizeDuration }} unless they reach L1"
+          description: "The oldest block that is not safe has used five sixths of its sequencing window. op-node then replaces it and all later blocks with empty ones."
+          runbook: docs/runbooks.md#opconductorsequencingwindowends
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowends
+
+      - alert: OpConductorSequencingWindowExpired
+        expr: max by (job) (max_over_time(op_conductor_sequencing_window_expired[1m])) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The sequencing window of {{ $labels.job }} has expired"
+          description: "The op-nodes replace every new block with an empty one. That ends only with op-node's recover mode and a working op-batcher."
+          runbook: docs/runbooks.md#opconductorsequencingwindowexpired
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowexpired
+
+      - alert: OpConductorHaltKeepsBlocks
+        expr: max by (job) (op_conductor_unsafe_blocks) > 0 and on (job) job:op_conductor_halted
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The halt of {{ $labels.job }} keeps {{ $value }} blocks from L1"
+          description: "op-batcher loads no blocks during a halt, and op-node replaces these blocks when the sequencing window ends. `conductorctl status` says when, and how to post them."
+          runbook: docs/runbooks.md#opconductorhaltkeepsblocks
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
+
+      - alert: OpConductorMinerApiFailing
+        expr: op_conductor_miner_api_failing == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The execution client of {{ $labels.instance }} has ended op-batcher"
+          description: "It has answered miner_setMaxDASize with an error on which op-batcher exits. Make it serve the miner API, and start op-batcher again."
+          runbook: docs/runbooks.md#opconductorminerapifailing
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
+
+      # These limits are those of conductorctl doctor.
+      - alert: OpConductorDiskSpaceLow
+        expr: op_conductor_disk_free_bytes < 0.1 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has only {{ $value | humanize }}B free"
+          description: "The Raft storage is on that disk, and often the execution client's data too. All sequencers store the same chain, so their disks fill together."
+          runbook: docs/runbooks.md#opconductordiskspacelow
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskspacelow
+
+      - alert: OpConductorDiskAlmostFull
+        expr: op_conductor_disk_free_bytes < 0.03 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000) or (op_conductor_disk_free_bytes < 0.1 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000) and op_conductor_disk_left_seconds <= 86400)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is almost full, with {{ $value | humanize }}B free"
+          description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
+          runbook: docs/runbooks.md#opconductordiskalmostfull
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
 
       - alert: OpConductorNoSpare
         expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted_or_catching_up

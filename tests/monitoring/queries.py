@@ -24,8 +24,8 @@ ALERTS = ROOT / "packaging/prometheus/op-conductor-alerts.yml"
 DASHBOARD = ROOT / "packaging/grafana/op-conductor.json"
 # What is not a metric or a label in our queries.
 FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_quantile", "scalar", "time", "avg", "min",
-             "max_over_time", "last_over_time", "group", "delta", "idelta", "round"}
-WORDS = FUNCTIONS | {"and", "or", "unless", "by", "offset"}
+             "max_over_time", "last_over_time", "group", "delta", "idelta", "round", "clamp_max"}
+WORDS = FUNCTIONS | {"and", "or", "unless", "by", "offset", "Inf"}
 TARGET_LABELS = {"job", "instance"}  # Prometheus adds them
 # Only there when something went wrong, or was done: no series in a cluster without trouble.
 MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{")

@@ -183,3 +183,223 @@ tests:
               description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
               runbook: docs/runbooks.md#opconductornodestopped
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornodestopped
+  - name: a rolling change for next week's fork takes 50 minutes
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_rollup_config_differences{job="conductors",instance="a"}', values: '1x50 0x30'}
+      - {series: 'op_conductor_rollup_config_left_seconds{job="conductors",instance="a"}', values: '604800-60x50 Inf+0x30'}
+      - {series: 'op_conductor_execution_fork_left_seconds{job="conductors",instance="a"}', values: '604800-60x50 Inf+0x30'}
+    alert_rule_test:
+      - {eval_time: 49m, alertname: OpConductorRollupConfigsDiffer}
+      - {eval_time: 49m, alertname: OpConductorExecutionForkDiffers}
+      - {eval_time: 49m, alertname: OpConductorForkAtRisk}
+      - {eval_time: 70m, alertname: OpConductorRollupConfigsDiffer}
+      - {eval_time: 70m, alertname: OpConductorExecutionForkDiffers}
+      - {eval_time: 70m, alertname: OpConductorForkAtRisk}
+  - name: one op-node keeps lacking a fork that is 26 hours away
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_rollup_config_differences{job="conductors",instance="a"}', values: '1x130'}
+      - {series: 'op_conductor_rollup_config_left_seconds{job="conductors",instance="a"}', values: '93600-60x130'}
+      - {series: 'op_conductor_execution_fork_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x130'}
+    alert_rule_test:
+      - eval_time: 61m
+        alertname: OpConductorRollupConfigsDiffer
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "The op-nodes of conductors have different rollup configs"
+              description: "They disagree about a hard fork or another rule, so they may reject each other's blocks. `conductorctl doctor` says who has which value."
+              runbook: docs/runbooks.md#opconductorrollupconfigsdiffer
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrollupconfigsdiffer
+      - {eval_time: 110m, alertname: OpConductorForkAtRisk}
+      - {eval_time: 110m, alertname: OpConductorExecutionForkDiffers}
+      - eval_time: 125m
+        alertname: OpConductorForkAtRisk
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "Clients of conductors apply different hard forks in 23h 55m 0s"
+              description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
+              runbook: docs/runbooks.md#opconductorforkatrisk
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+  - name: an execution client lacks a fork from 100 minutes before it
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_rollup_config_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x70'}
+      - {series: 'op_conductor_execution_fork_left_seconds{job="conductors",instance="a"}', values: '6000-60x70'}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: OpConductorForkAtRisk}
+      - {eval_time: 25m, alertname: OpConductorExecutionForkDiffers}
+      - eval_time: 35m
+        alertname: OpConductorForkAtRisk
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "Clients of conductors apply different hard forks in 1h 5m 0s"
+              description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
+              runbook: docs/runbooks.md#opconductorforkatrisk
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+      - eval_time: 65m
+        alertname: OpConductorExecutionForkDiffers
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The clients of a disagree about a hard fork in 35m 0s"
+              description: "op-node and its execution client schedule different forks. If all members do, the chain stops at that time. `conductorctl doctor` names the fork."
+              runbook: docs/runbooks.md#opconductorexecutionforkdiffers
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorexecutionforkdiffers
+  - name: a difference appears ten minutes before the fork
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_rollup_config_left_seconds{job="conductors",instance="a"}', values: '600-60x10'}
+      - {series: 'op_conductor_execution_fork_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x10'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: OpConductorForkAtRisk
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "Clients of conductors apply different hard forks in 8m 0s"
+              description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
+              runbook: docs/runbooks.md#opconductorforkatrisk
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+  - name: a batch every five hours is normal, and then op-batcher stops
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_sequencing_window_used_ratio{job="conductors",instance="a"}', values: '0.42x9 0.7x9 0.9x9 1x9'}
+      - {series: 'op_conductor_sequencing_window_left_seconds{job="conductors",instance="a"}', values: '25056x9 12960x9 4320x9 0x9'}
+      - {series: 'op_conductor_sequencing_window_expired{job="conductors",instance="a"}', values: '0x29 1x9'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: OpConductorSequencingWindowClosing}
+      - {eval_time: 8m, alertname: OpConductorSequencingWindowEnds}
+      - {eval_time: 8m, alertname: OpConductorSequencingWindowExpired}
+      - eval_time: 15m
+        alertname: OpConductorSequencingWindowClosing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "Blocks of conductors must reach L1 within 3h 36m 0s"
+              description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher. During a halt, it loads no blocks."
+              runbook: docs/runbooks.md#opconductorsequencingwindowclosing
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowclosing
+      - {eval_time: 15m, alertname: OpConductorSequencingWindowEnds}
+      - eval_time: 25m
+        alertname: OpConductorSequencingWindowEnds
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "Blocks of conductors are replaced in 1h 12m 0s unless they reach L1"
+              description: "The oldest block that is not safe has used five sixths of its sequencing window. op-node then replaces it and all later blocks with empty ones."
+              runbook: docs/runbooks.md#opconductorsequencingwindowends
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowends
+      - eval_time: 35m
+        alertname: OpConductorSequencingWindowExpired
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "The sequencing window of conductors has expired"
+              description: "The op-nodes replace every new block with an empty one. That ends only with op-node's recover mode and a working op-batcher."
+              runbook: docs/runbooks.md#opconductorsequencingwindowexpired
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowexpired
+      - {eval_time: 35m, alertname: OpConductorSequencingWindowClosing}
+      - {eval_time: 35m, alertname: OpConductorSequencingWindowEnds}
+  - name: blocks that are not safe matter only in a halt, and until they are posted
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_unsafe_blocks{job="conductors",instance="a"}', values: '12x79 0x9'}
+      - {series: 'op_conductor_halted{job="conductors",instance="a"}', values: '0x39 1x49'}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: OpConductorHaltKeepsBlocks}
+      - eval_time: 75m
+        alertname: OpConductorHaltKeepsBlocks
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "The halt of conductors keeps 12 blocks from L1"
+              description: "op-batcher loads no blocks during a halt, and op-node replaces these blocks when the sequencing window ends. `conductorctl status` says when, and how to post them."
+              runbook: docs/runbooks.md#opconductorhaltkeepsblocks
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
+      - {eval_time: 85m, alertname: OpConductorHaltKeepsBlocks}
+  - name: an execution client lacks the miner API
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_miner_api_failing{job="conductors",instance="a"}', values: '0x2 1x5'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: OpConductorMinerApiFailing}
+      - eval_time: 4m
+        alertname: OpConductorMinerApiFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The execution client of a has ended op-batcher"
+              description: "It has answered miner_setMaxDASize with an error on which op-batcher exits. Make it serve the miner API, and start op-batcher again."
+              runbook: docs/runbooks.md#opconductorminerapifailing
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
+  - name: a disk fills, beside a large one with 5 % free and one of unknown size
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_disk_capacity_bytes{job="conductors",instance="a"}', values: '100000000000x40'}
+      - {series: 'op_conductor_disk_free_bytes{job="conductors",instance="a"}', values: '50000000000x9 8000000000x19 2000000000x9'}
+      - {series: 'op_conductor_disk_left_seconds{job="conductors",instance="a"}', values: '3600x9 Inf+0x9 3600x9 Inf+0x9'}
+      - {series: 'op_conductor_disk_capacity_bytes{job="conductors",instance="b"}', values: '4000000000000x40'}
+      - {series: 'op_conductor_disk_free_bytes{job="conductors",instance="b"}', values: '200000000000x40'}
+      - {series: 'op_conductor_disk_capacity_bytes{job="conductors",instance="c"}', values: '0x40'}
+      - {series: 'op_conductor_disk_free_bytes{job="conductors",instance="c"}', values: '0x40'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: OpConductorDiskSpaceLow}
+      - {eval_time: 8m, alertname: OpConductorDiskAlmostFull}
+      - eval_time: 18m
+        alertname: OpConductorDiskSpaceLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The disk of a has only 8GB free"
+              description: "The Raft storage is on that disk, and often the execution client's data too. All sequencers store the same chain, so their disks fill together."
+              runbook: docs/runbooks.md#opconductordiskspacelow
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskspacelow
+      - {eval_time: 18m, alertname: OpConductorDiskAlmostFull}
+      - eval_time: 25m
+        alertname: OpConductorDiskAlmostFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The disk of a is almost full, with 8GB free"
+              description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
+              runbook: docs/runbooks.md#opconductordiskalmostfull
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
+      - eval_time: 35m
+        alertname: OpConductorDiskAlmostFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors, instance: a}
+            exp_annotations:
+              summary: "The disk of a is almost full, with 2GB free"
+              description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
+              runbook: docs/runbooks.md#opconductordiskalmostfull
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
+  - name: nothing lies ahead of a halted chain whose blocks are all on L1
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_rollup_config_differences{job="conductors",instance="a"}', values: '0x70'}
+      - {series: 'op_conductor_rollup_config_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x70'}
+      - {series: 'op_conductor_execution_fork_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x70'}
+      - {series: 'op_conductor_unsafe_blocks{job="conductors",instance="a"}', values: '0x70'}
+      - {series: 'op_conductor_halted{job="conductors",instance="a"}', values: '1x70'}
+      - {series: 'op_conductor_sequencing_window_used_ratio{job="conductors",instance="a"}', values: '0x70'}
+      - {series: 'op_conductor_sequencing_window_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x70'}
+      - {series: 'op_conductor_sequencing_window_expired{job="conductors",instance="a"}', values: '0x70'}
+      - {series: 'op_conductor_miner_api_failing{job="conductors",instance="a"}', values: '0x70'}
+      - {series: 'op_conductor_disk_capacity_bytes{job="conductors",instance="a"}', values: '100000000000x70'}
+      - {series: 'op_conductor_disk_free_bytes{job="conductors",instance="a"}', values: '10000000000x70'}
+      - {series: 'op_conductor_disk_left_seconds{job="conductors",instance="a"}', values: 'Inf+0x70'}
+    alert_rule_test:
+      - {eval_time: 65m, alertname: OpConductorRollupConfigsDiffer}
+      - {eval_time: 65m, alertname: OpConductorExecutionForkDiffers}
+      - {eval_time: 65m, alertname: OpConductorForkAtRisk}
+      - {eval_time: 65m, alertname: OpConductorSequencingWindowClosing}
+      - {eval_time: 65m, alertname: OpConductorSequencingWindowEnds}
+      - {eval_time: 65m, alertname: OpConductorSequencingWindowExpired}
+      - {eval_time: 65m, alertname: OpConductorHaltKeepsBlocks}
+      - {eval_time: 65m, alertname: OpConductorMinerApiFailing}
+      - {eval_time: 65m, alertname: OpConductorDiskSpaceLow}
+      - {eval_time: 65m, alertname: OpConductorDiskAlmostFull}
