@@ -1,0 +1,91 @@
+"""Plays a halt that keeps blocks from L1, and an outage of op-batcher that outlasts the sequencing window."""
+import time
+
+import failures
+from console import name
+from network import SEQUENCERS, call, need, sync_status, until
+
+HALT_SETTINGS = {"channel": 8}
+WINDOW_SETTINGS = {"seq_window": 30, "channel": 2}
+OUTAGE_S = 45  # How long the blocks are replaced before the operator acts.
+CALM_S = 30
+# These findings would accuse a member of something that L1 has caused.
+BLAMING_CODES = {"uncommitted_blocks", "leader_forked", "member_forked", "on_discarded_blocks", "op_nodes_diverged",
+                 "split_brain", "follower_sequencing", "member_lagging", "member_not_ready", "op_node_lagging"}
+
+
+def safe_number(n):
+    return (sync_status(n) or {"safe_l2": {"number": 0}})["safe_l2"]["number"]
+
+
+def restart_batcher(stack, nodes):
+    stack.processes.stop("batcher")
+    stack.commands.batcher_nodes = nodes
+    stack.processes.start("batcher")
+
+
+def halt_keeps_blocks(stack, outcome):
+    """halt, status and doctor name the blocks that a halt keeps from L1, and their advice gets those blocks there"""
+    leader, _ = failures.begin(stack, outcome)
+    before = safe_number(leader)
+    need("a batch", lambda: safe_number(leader) > before, outcome.patience_s)
+    time.sleep(4)
+    said = {"halt": stack.conductorctl(0, "halt", "--reason", "a drill")}
+    top = stack.committed(leader)["number"]
+    outcome.require(not until(lambda: safe_number(leader) >= top, 40, 1), "op-batcher has posted every block")
+    said |= {command: stack.conductorctl(0, command) for command in ("status", "doctor")}
+    for command, text in said.items():
+        text = " ".join(text.split())
+        outcome.require(f"to {top}) are not on L1" in text and f"URL of the leader, {name(leader)}" in text,
+                        f"{command} lacks the blocks or the advice: {text}")
+    restart_batcher(stack, [leader])
+    outcome.wait("posted", lambda: safe_number(leader) >= top, time.time(), "the blocks are not on L1")
+    outcome.require(until(lambda: "not on L1" not in stack.conductorctl(0, "status"), 10), "status still names blocks")
+    restart_batcher(stack, SEQUENCERS)
+    stack.conductorctl(0, "resume")
+    outcome.wait_in_step()
+    outcome.require(not outcome.replaced(), "acknowledged blocks were replaced")
+
+
+def find_all(stack):
+    return {(finding["code"], finding["severity"]) for n in SEQUENCERS for finding in stack.problems(n)}
+
+
+def set_recover_mode(is_on):
+    for n in SEQUENCERS:
+        call("node", n, "admin_setRecoverMode", is_on, timeout=10)
+
+
+def window_expires(stack, outcome):
+    """doctor warns as the window closes, names its expiry and blames no member, and the runbook ends the outage"""
+    def window_findings():
+        return {found for found in find_all(stack) if found[0].startswith("sequencing_window")}
+
+    leader, _ = failures.begin(stack, outcome)
+    need("a batch", lambda: safe_number(leader), outcome.patience_s)
+    outcome.require(not window_findings(), "doctor warns while op-batcher works")
+    stack.processes.stop("batcher")
+    for severity in ("warning", "error"):
+        need(f"the {severity}", lambda: ("sequencing_window_closing", severity) in find_all(stack), 180, 1)
+        outcome.figures[f"{severity}_left_s"] = stack.call(leader, "conductor_status")["sequencing_window"]["left_s"]
+        warned = time.time()
+        outcome.require(not outcome.replaced(), f"blocks were replaced before the {severity}")
+    need("replaced blocks", outcome.left_behind, 60)
+    outcome.figures["replaced_after_s"] = time.time() - warned
+    seen, end = [], time.monotonic() + OUTAGE_S
+    while time.monotonic() < end:
+        seen += [{finding["code"] for finding in stack.problems(n)} for n in SEQUENCERS]
+        time.sleep(1)
+    named = sum("sequencing_window_expired" in codes for codes in seen) / len(seen)
+    outcome.figures.update(named_percent=round(100 * named), findings=",".join(sorted(set().union(*seen))))
+    outcome.require(named > 0.9, "doctor does not keep naming the expired window")
+    outcome.require(not BLAMING_CODES & set().union(*seen), "doctor blames a member")
+    set_recover_mode(True)
+    stack.processes.start("batcher")
+    if not outcome.wait("recovered", lambda: stack.in_step() and not window_findings(), time.time(), "no recovery"):
+        return
+    set_recover_mode(False)
+    outcome.restart()
+    time.sleep(CALM_S)
+    outcome.wait_safe(time.time())
+    outcome.require(not outcome.left_behind() and not window_findings(), "blocks are still being replaced")
