@@ -8,7 +8,8 @@ A conductor says its name in the first frame of a connection, so each direction 
 TLS hides that name, so all encrypted connections count as coming from a node named "tls".
 Each line of JSON on stdin sets the rule of one link. The proxy ends when stdin ends:
 
-    {"from": NAME, "to": NAME, "blocked": bool, "delay_ms": N, "loss": 0…1, "bytes_per_s": N, "loses_large": bool}
+    {"from": NAME, "to": NAME, "blocked": bool, "delay_ms": N, "loss": 0…1, "bytes_per_s": N, "loses_large": bool,
+     "queue_bytes": N}
 
 {"reset": NAME} instead ends all connections that were dialed to that conductor. What is on its way in them is lost.
 
@@ -34,12 +35,13 @@ SEGMENT_BYTES = 1448
 
 
 class Rule:
-    def __init__(self, blocked=False, delay_ms=0, loss=0.0, bytes_per_s=0, loses_large=False):
+    def __init__(self, blocked=False, delay_ms=0, loss=0.0, bytes_per_s=0, loses_large=False, queue_bytes=QUEUE_BYTES):
         self.blocked = blocked
         self.delay_s = delay_ms / 1000
         self.loss = loss
         self.bytes_per_s = bytes_per_s
         self.loses_large = loses_large
+        self.queue_bytes = queue_bytes
 
     def stops(self, count):
         return self.blocked or (self.loses_large and count >= SEGMENT_BYTES)
@@ -83,7 +85,7 @@ class Direction:
     def put(self, data):
         self.queue.append((asyncio.get_running_loop().time(), data))
         self.queued_bytes += len(data)
-        if self.queued_bytes >= QUEUE_BYTES:
+        if self.queued_bytes >= self.links.rules[self.ends].queue_bytes:
             self.room.clear()
         self.news.set()
 

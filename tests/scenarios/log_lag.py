@@ -15,7 +15,9 @@ def lagging(s, node):
     with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(len(s.c.nodes)))) as network:
         s.begin()
         s.c.nodes[0].ctl("transfer", s.c.nodes[0].name)
-        network.set_incoming(node.name, bytes_per_s=40_000)
+        # A full proxy closes TCP's window for over 5 s at a time, which a narrow link does not. The leader would then
+        # reconnect, and the voter would be unreachable for a moment instead of lagging.
+        network.set_incoming(node.name, bytes_per_s=40_000, queue_bytes=64 << 20)
         cl.wait_for(lambda: node.status()["ready_reason"] == "log_lags", 60, f"the log of {node.name} to lag")
         yield network
         s.c.stop()

@@ -114,7 +114,7 @@ class LaggingLog(Unheard):
 
     def cause(self):
         self.stage.switch(self.s.c.nodes, payload_bytes=100_000)
-        self.links.set_incoming(self.node.name, bytes_per_s=40_000)
+        self.links.set_incoming(self.node.name, bytes_per_s=40_000, queue_bytes=64 << 20)  # As in log_lag.py.
         time.sleep(18)
 
     def repair(self):
