@@ -19,10 +19,12 @@ static inline void miner_answers_note(struct miner_answers *m, int64_t error, ui
     *m = (struct miner_answers){.error = error, .wall_s = wall_ms / 1000};
 }
 
-/* Returns the error code that still matters, or 0. `safe_s` is the timestamp of op-node's safe head. */
-static inline int64_t miner_answers_find_error(const struct miner_answers *m, uint64_t safe_s)
+/* `safe_s` is the timestamp of op-node's safe head. The error is forgotten for good, because op-node reports an older
+ * safe head after a restart or a reset. */
+static inline void miner_answers_on_health(struct miner_answers *m, uint64_t safe_s)
 {
-    return safe_s < m->wall_s + LIMIT_MINER_ERROR_S ? m->error : 0;
+    if (safe_s >= m->wall_s + LIMIT_MINER_ERROR_S)
+        m->error = 0;
 }
 
 #endif
