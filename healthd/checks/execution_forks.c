@@ -5,9 +5,6 @@
 
 #include <string.h>
 
-/* Larger activation times mean "never". */
-#define ACTIVATION_MAX_S 1e11
-
 void execution_schedule_read_list(struct execution_schedule *s, const cJSON *result)
 {
     s->has_list = cJSON_IsObject(result) && result->child != NULL;

@@ -7,10 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The range of numbers, besides 0, that count as a fork's activation time. Smaller numbers are durations such as
- * block_time, or belong to forks that are active from genesis. Larger numbers mean "never". */
+/* The smallest number, besides 0, that counts as a fork's activation time. Smaller numbers are durations such as
+ * block_time, or belong to forks that are active from genesis. */
 #define ACTIVATION_MIN_S 1e9
-#define ACTIVATION_MAX_S 1e11
 #define EXACT_DOUBLE_MAX 9007199254740992.0
 
 /* ---- fork times ---- */

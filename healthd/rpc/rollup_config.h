@@ -6,6 +6,9 @@
 
 #include <cJSON.h>
 
+/* Larger activation times mean "never". */
+#define ACTIVATION_MAX_S 1e11
+
 /* *ret is all zero if `config` has none of the fields. */
 void rollup_config_parse(const cJSON *config, struct rollup_rules *ret);
 /* Adds a fork to `list` for each key of `object` that ends in `key_suffix` and has an activation time. The fork's name

@@ -33,7 +33,7 @@ static void put_next_fork(struct text *out, const struct page_consensus *p, uint
     metrics_put_gauge(out, "op_conductor_next_fork_timestamp_seconds",
                       "Activation time of the next hard fork that any member schedules; 0 if there is none.",
                       next != NULL ? next->time_s : 0);
-    FOR_EACH_SERVER (s, p)
+    FOR_EACH_PAGE_SERVER (s, p)
         counts[fork_outlook_readiness(p, s, next)]++;
     metrics_put_head(out, name, "gauge", "Members by their readiness for the next hard fork.");
     for (enum fork_readiness state = FORK_READY; state < FORK_READINESS_COUNT; state++)

@@ -48,7 +48,7 @@ static void compare_fork(const struct page_consensus *c, const struct hard_fork 
                          struct rollup_differences *list)
 {
     struct time_range all = {.earliest_s = FORK_NEVER}, sequencers = all;
-    FOR_EACH_SERVER (s, c) {
+    FOR_EACH_PAGE_SERVER (s, c) {
         const struct rollup_rules *rules = fork_outlook_rules(c, s);
         if (rules == NULL)
             continue;
@@ -74,7 +74,7 @@ static bool field_differs(const struct page_consensus *c, enum rollup_field fiel
 {
     const char *ended_by = rollup_field_info(field)->ended_by;
     const uint8_t *first = NULL;
-    FOR_EACH_SERVER (s, c) {
+    FOR_EACH_PAGE_SERVER (s, c) {
         const struct rollup_rules *rules = fork_outlook_rules(c, s);
         const uint8_t *value = rules != NULL ? rollup_rules_get(rules, field) : NULL;
         if (value == NULL || (ended_by != NULL && forks_find_time(rules->forks, ended_by) <= now_s))
@@ -89,7 +89,7 @@ static bool field_differs(const struct page_consensus *c, enum rollup_field fiel
 void fork_outlook_find_differences(const struct page_consensus *c, uint64_t now_s, struct rollup_differences *ret)
 {
     ret->count = 0;
-    FOR_EACH_SERVER (s, c) {
+    FOR_EACH_PAGE_SERVER (s, c) {
         const struct rollup_rules *rules = fork_outlook_rules(c, s);
         if (rules == NULL)
             continue;
@@ -105,7 +105,7 @@ void fork_outlook_find_differences(const struct page_consensus *c, uint64_t now_
 const struct hard_fork *fork_outlook_next(const struct page_consensus *c, uint64_t now_s)
 {
     const struct hard_fork *next = NULL;
-    FOR_EACH_SERVER (s, c) {
+    FOR_EACH_PAGE_SERVER (s, c) {
         const struct rollup_rules *rules = fork_outlook_rules(c, s);
         if (rules == NULL)
             continue;
@@ -119,7 +119,7 @@ const struct hard_fork *fork_outlook_next(const struct page_consensus *c, uint64
 /* Several forks may activate together, so this looks at every fork that any member schedules for that time. */
 static bool has_all_forks_at(const struct page_consensus *c, const struct rollup_rules *own, uint64_t time_s)
 {
-    FOR_EACH_SERVER (s, c) {
+    FOR_EACH_PAGE_SERVER (s, c) {
         const struct rollup_rules *rules = fork_outlook_rules(c, s);
         if (rules == NULL)
             continue;

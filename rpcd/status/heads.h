@@ -8,7 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define FOR_EACH_SERVER(s, page)                                                                                       \
+/* Visits every server of the consensus page, replicas included. */
+#define FOR_EACH_PAGE_SERVER(s, page)                                                                                  \
     for (const struct page_server *(s) = (page)->servers; (s) < (page)->servers + (page)->server_count; (s)++)
 
 /* Returns whether the member's status report is recent, and its op-node is not on another chain. */

@@ -43,7 +43,7 @@ static void put_values(struct text *o, const struct page_consensus *p, const str
 {
     const char *comma = "";
     text_put(o, ",\"members\":[");
-    FOR_EACH_SERVER (s, p) {
+    FOR_EACH_PAGE_SERVER (s, p) {
         const struct rollup_rules *rules = fork_outlook_rules(p, s);
         if (rules == NULL || (d->fork == NULL && rollup_rules_get(rules, d->field) == NULL))
             continue;
@@ -92,7 +92,7 @@ static void put_next_fork(struct text *o, const struct page_consensus *p, uint64
     for (enum fork_readiness state = FORK_READY; state < FORK_READINESS_COUNT; state++) {
         const char *comma = "";
         text_put(o, ",\"%s\":[", status_name_of(NAMES_OF_FORK_READINESS, state));
-        FOR_EACH_SERVER (s, p) {
+        FOR_EACH_PAGE_SERVER (s, p) {
             if (fork_outlook_readiness(p, s, next) != state)
                 continue;
             text_put(o, "%s", comma);

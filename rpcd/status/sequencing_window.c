@@ -27,10 +27,10 @@ static uint64_t find_size(const struct page_consensus *c)
 {
     uint64_t best = 0;
     unsigned best_count = 0;
-    FOR_EACH_SERVER (member, c) {
+    FOR_EACH_PAGE_SERVER (member, c) {
         const uint64_t size = size_of(c, member);
         unsigned count = 0;
-        FOR_EACH_SERVER (other, c)
+        FOR_EACH_PAGE_SERVER (other, c)
             if (size != 0 && size_of(c, other) == size)
                 count++;
         if (count > best_count || (count == best_count && size > best)) {
@@ -67,7 +67,7 @@ static void note_derivation(struct survey *s, const struct msg_status_report *r)
 static struct survey survey_members(const struct page_consensus *c)
 {
     struct survey s = {.wall_s = UINT64_MAX};
-    FOR_EACH_SERVER (member, c) {
+    FOR_EACH_PAGE_SERVER (member, c) {
         const struct msg_status_report *r = &member->report;
         if (!heads_are_usable(c, member))
             continue;
