@@ -336,8 +336,9 @@ def doctor_names_an_unknown_fork(s):
         fork = {"name": "future", "time_s": time_s, "active": severity == "ok"}
         cl.wait_for(lambda: (node.status()["client"] or {}).get("unknown_fork") == fork, 15, "the fork to be reported")
         s.wait_ready(node)
-        found, = (f for f in json.loads(node.ctl("--json", "doctor", code=None)) if "hard fork future" in f["text"])
-        assert (found["code"], found["severity"]) == ("unknown_fork", severity) and when in found["text"], found
+        # Only this op-node has the fork, so rollup_config_differs names it too.
+        found, = (f for f in json.loads(node.ctl("--json", "doctor", code=None)) if f["code"] == "unknown_fork")
+        assert found["severity"] == severity and "hard fork future" in found["text"] and when in found["text"], found
 
 
 @scenario(engine_rpc=True)

@@ -120,6 +120,8 @@ def a_halt_names_the_blocks_that_it_keeps_from_l1(s):
                 "the last batch")
     s.wait_moving(3)
     said = follower.ctl("halt", "--yes")
+    # halt asks the leader. The follower learns that the sequencer has stopped from the leader's next status report.
+    wait_status(follower, "not on L1")
     top = follower.status()["unsafe_head"]["number"]
     halted = wait_finding(follower, "halted")
     for text in (said, follower.ctl("status"), halted["text"] + halted["fix"]):
