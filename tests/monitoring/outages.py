@@ -103,6 +103,9 @@ def unwritable_raft_logs(s):
 def crashes(s):
     for count, child in enumerate(("op-node", "consensus", "op-node", "consensus"), 1):
         leader = s.roles()[0]
+        # If consensus dies just before a block, op-node's commit and its retry fail. Two such crashes on one node
+        # raise CommitsFail, so each crash comes just after a block.
+        s.wait_moving(1)
         leader.kill_child(child)
         s.expect(f"the leader's {child} crashes", "WorkerRestarted", may=["LeadershipUnsettled"] if count > 3 else [])
         s.wait_available(leader)
