@@ -6,6 +6,7 @@ import argparse
 import os
 import pathlib
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -85,6 +86,15 @@ def prepare(tests):
         build("asan", *(["simulators"] if any(test.stage == "simulators" for test in tests) else []))
 
 
+def explain_low_disk_space():
+    """The conductors of a test see the real disk, so doctor's disk_space_low fails the tests that expect no finding."""
+    directory = tempfile.gettempdir()
+    disk = shutil.disk_usage(directory)
+    if disk.free < min(disk.used + disk.free, 10**12) / 10:
+        write(f"The disk of {directory} is nearly full, with {disk.free / 1e9:.1f} GB free. doctor warns of that, "
+              "which fails some tests. Free some space, or set TMPDIR to a directory on another disk.")
+
+
 def main(command, *arguments):
     options = parse_arguments(command, list(arguments))
     prepare_environment()
@@ -104,6 +114,8 @@ def main(command, *arguments):
         write(f"FAILED: tests/run {shlex.quote(name)}")
         if cause:  # The full report can be many minutes earlier in the output.
             write(f"        {cause[:200]}")
+    if failed:
+        explain_low_disk_space()
     report(f"tests/{command} {'FAILED' if failed or problems else 'passed'} ({len(tests)} selected)")
     return 1 if failed or problems else 0
 

@@ -219,6 +219,22 @@ def test_skips(): pytest.skip("no tool")
         self.assertIn("(6 * 9) == 42", output)
         self.assertIn("skipped in tests/new_suite/more.py::test_skips", output)
 
+    def test_a_failure_on_a_nearly_full_disk_names_the_disk(self):
+        unshare = ["unshare", "--map-root-user", "--mount"]
+        if subprocess.run([*unshare, "true"]).returncode != 0:
+            return print("skipped: this test needs namespaces")
+        self.write("tests/new_suite/more.py", "def test_fails(): assert False\n")
+        self.write("on-disk", f"""#!/bin/sh
+exec {shlex.join(unshare)} sh -ec '
+    mount -t tmpfs -o size=100m tmpfs "$TMPDIR"
+    fallocate -l "$1" "$TMPDIR/other"
+    exec "$0" "$2"' {self.root}/tests/run "$@"
+""").chmod(0o755)
+        hint = f"The disk of {self.root / 'tmp'} is nearly full"
+        self.assertIn(hint, self.expect(1, [], "on-disk", "95M", "test_fails"))
+        self.assertNotIn(hint, self.expect(1, [], "on-disk", "50M", "test_fails"))
+        self.assertNotIn(hint, self.expect(0, ["smoke"], "on-disk", "95M", "test_smoke"))
+
     def test_a_file_that_cannot_be_imported(self):
         self.write("tests/new_suite/more.py", "import no_such_module")
         self.assertIn("No module named 'no_such_module'", self.expect(1, [], "tests/run"))
