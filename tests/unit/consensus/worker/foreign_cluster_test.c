@@ -214,6 +214,11 @@ static void invalid_entries_of_a_leader_are_rejected(void **state)
     append(2, 2, NULL, leader.control);
     cluster_wait_head(&cluster, 0, &head, WAIT_MS);
 
+    /* The very next hello has that head, because another cluster decides by it whether it is superseded. */
+    disconnect_leader();
+    connect_leader();
+    assert_int_equal(leader.other.formation.height, head.number + 1);
+
     disconnect_leader();
     close(leader.listener);
 }
