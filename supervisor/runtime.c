@@ -123,6 +123,17 @@ static uint64_t flush_log(struct runtime *rt, uint64_t now_ns)
     return UINT64_MAX;
 }
 
+/* Asks systemd for the time that the workers may take to start. Consensus may read its Raft log for longer than
+ * systemd's default TimeoutStartSec, and would be killed at the same point of every start. The request is not repeated
+ * when a worker restarts, so that a start that keeps failing still ends. */
+static void report_starting(struct runtime *rt)
+{
+    uint64_t limit_ms = 0;
+    for (unsigned i = 0; i < CHILD_NODE; i++)
+        limit_ms = max_u64(limit_ms, child_start_limit_ms(&rt->children[i]));
+    service_manager_send_and_extend(&rt->service_manager, "STATUS=starting", limit_ms);
+}
+
 static void report_ready(struct runtime *rt)
 {
     if (rt->has_reported_ready || rt->stage != STOP_NOT_BEGUN)
@@ -201,6 +212,7 @@ static int run_loop(struct runtime *rt)
 {
     uint64_t now_ns = clock_mono_ns();
     uint64_t overslept_ns = 0;
+    report_starting(rt);
     children_start_workers(rt);
     for (;;) {
         uint64_t deadline_ns = turn(rt, now_ns, overslept_ns);

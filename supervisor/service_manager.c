@@ -3,10 +3,15 @@
 
 #include "shared/base/fd.h"
 
+#include <inttypes.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+/* This much is added to each request for time, so that the supervisor's own limits expire first even on a busy host. */
+#define EXTEND_MARGIN_MS 5000
 
 static uint64_t watchdog_period_ns(void)
 {
@@ -46,6 +51,14 @@ void service_manager_send(struct service_manager *n, const char *text)
 {
     if (n->fd >= 0)
         (void)sendto(n->fd, text, strlen(text), MSG_NOSIGNAL, (const struct sockaddr *)&n->addr, n->addr_len);
+}
+
+void service_manager_send_and_extend(struct service_manager *n, const char *text, uint64_t duration_ms)
+{
+    char message[128];
+    snprintf(message, sizeof message, "%s\nEXTEND_TIMEOUT_USEC=%" PRIu64, text,
+             (duration_ms + EXTEND_MARGIN_MS) * 1000);
+    service_manager_send(n, message);
 }
 
 uint64_t service_manager_tick(struct service_manager *n, uint64_t now_ns)

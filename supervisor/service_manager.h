@@ -23,6 +23,11 @@ void service_manager_close(struct service_manager *n);
 /* Sends a notification such as "READY=1\nSTATUS=running", without blocking. */
 void service_manager_send(struct service_manager *n, const char *text);
 
+/* Sends a notification, and asks for at least `duration_ms` from now to finish the start or the shutdown. systemd would
+ * otherwise kill the whole service at the unit's TimeoutStartSec or TimeoutStopSec. The request never shortens those.
+ */
+void service_manager_send_and_extend(struct service_manager *n, const char *text, uint64_t duration_ms);
+
 /* Sends WATCHDOG=1 if that message is due. Returns the time of the next one, or UINT64_MAX if there is no watchdog. */
 uint64_t service_manager_tick(struct service_manager *n, uint64_t now_ns);
 

@@ -20,6 +20,22 @@ static void record(struct runtime *rt, uint64_t now_ns, enum event_kind kind, co
     recorder_put(rt->recorder, now_ns, &r);
 }
 
+/* Sends `text` to systemd, and asks it for the time that the current stage and the later ones can take, because
+ * --node.stop-timeout may exceed the unit's TimeoutStopSec. Each stage asks again, because a reload during the transfer
+ * can raise the stop timeout. */
+static void ask_for_time(struct runtime *rt, uint64_t now_ns, const char *text)
+{
+    /* The last run of the leader-change hook may have to wait for the previous one. */
+    uint64_t limit_ms = 2 * HOOK_STOP_LIMIT_NS / MS_NS;
+    for (unsigned stage = rt->stage; stage < STOP_DONE; stage++) {
+        if (stage == STOP_TRANSFER)
+            limit_ms += TRANSFER_LIMIT_NS / MS_NS;
+        else if (!child_is_down_for_good(&rt->children[stage_child[stage]]))
+            limit_ms += child_stop_limit_ms(&rt->children[stage_child[stage]], now_ns);
+    }
+    service_manager_send_and_extend(&rt->service_manager, text, limit_ms);
+}
+
 void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, const char *why)
 {
     if (rt->exit_code == 0)
@@ -33,7 +49,7 @@ void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, co
     else
         LOG_CRIT("Application failed", LOG_S("message", why));
     record(rt, now_ns, RECORDED_STOPPING, why);
-    service_manager_send(&rt->service_manager, "STOPPING=1\nSTATUS=stopping");
+    ask_for_time(rt, now_ns, "STOPPING=1\nSTATUS=stopping");
     conductor_begin_shutdown(rt->conductor, now_ns);
 }
 
@@ -58,6 +74,7 @@ void stop_processes_advance(struct runtime *rt, uint64_t now_ns)
         rt->stage++;
         if (rt->stage == STOP_DONE)
             return;
+        ask_for_time(rt, now_ns, "STATUS=stopping");
         /* Record the end of the run before consensus stops, because consensus is the process that saves events to
          * disk. */
         if (rt->stage == STOP_CONSENSUS)

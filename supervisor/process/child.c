@@ -5,6 +5,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/min_max.h"
 #include "shared/worker/worker.h"
 #include "supervisor/output/last_lines.h"
 #include "supervisor/process/pid_fd.h"
@@ -74,7 +75,22 @@ void child_set_stop_timeout(struct child *c, uint64_t timeout_ms)
         advance_stop(c, GUARDIAN_RUN);
 }
 
+uint64_t child_stop_limit_ms(const struct child *c, uint64_t now_ns)
+{
+    uint64_t terminating_ms = c->limits_ms[LIFE_TERMINATING];
+    /* A stop that is under way keeps its deadline, even if a reload has shortened the stop timeout since. */
+    if (c->state == LIFE_TERMINATING)
+        terminating_ms = max_u64(terminating_ms, saturating_sub(c->deadline_ns, now_ns) / MS_NS);
+    /* op-node spends one period of LIFE_KILLING after SIGQUIT, and another after SIGKILL. */
+    return c->limits_ms[LIFE_DRAINING] + terminating_ms + 2 * c->limits_ms[LIFE_KILLING];
+}
+
 /* ---- starting ---- */
+
+uint64_t child_start_limit_ms(const struct child *c)
+{
+    return c->limits_ms[LIFE_SPAWNING] + c->limits_ms[LIFE_HANDSHAKE] + c->limits_ms[LIFE_STARTING];
+}
 
 static void on_exit_ready(void *ctx, uint32_t events)
 {

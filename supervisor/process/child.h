@@ -104,6 +104,10 @@ void child_request_kill(struct child *c, const char *why);
 void child_request_dump(struct child *c, const char *why);
 /* Sets how long op-node may take to stop. The new timeout also applies to an op-node that is already running. */
 void child_set_stop_timeout(struct child *c, uint64_t timeout_ms);
+/* Returns the longest time that one attempt to start a worker can take. */
+uint64_t child_start_limit_ms(const struct child *c);
+/* Returns the longest time that a stop can take from now, unless the process is stuck in the kernel. */
+uint64_t child_stop_limit_ms(const struct child *c, uint64_t now_ns);
 
 /* Moves the child to the state that the table of lifecycle.h gives for `event`, and executes the transition's action.
  * Other modules call this for events that only they observe, such as a worker's MSG_HELLO. */
