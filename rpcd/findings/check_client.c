@@ -11,6 +11,8 @@
 /* Since Isthmus, a byte of transaction data costs at least this much gas, so the gas limit bounds the size of a
  * block. */
 #define GAS_PER_BYTE 10
+/* A managed op-node that has no head counts as starting for this long. The age of an unmanaged one is not known. */
+#define NORMAL_START_MS 60000
 #define COPY_OF_SECRET "a copy of the execution client's secret that belongs to " CONDUCTOR_USER_TEXT
 #define SET_ENGINE "set --engine.rpc and --engine.jwt-secret on the conductors, with " COPY_OF_SECRET
 
@@ -127,6 +129,24 @@ static void report_too_large(struct doctor_report *r, const struct conductor_sta
                s->client.block.number, s->client.block_bytes);
 }
 
+/* Reports an op-node without a head. Its sync mode is only one of the causes: op-node also has no head until the reset
+ * with which it starts has ended, and it cannot find one without its execution client. */
+static void report_no_head(struct doctor_report *r, const struct conductor_status *s)
+{
+    if ((s->self->failing & HEALTH_BIT(HEALTH_EL_GONE)) != 0 || s->health == HEALTH_EL_GONE)
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK, "start or restart the execution client",
+                   "op-node has no head, and its execution client does not answer");
+    else if (s->op_node != NULL && s->op_node->uptime_ms < NORMAL_START_MS)
+        doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_STARTING,
+                   "wait for it with conductorctl wait-ready. If this persists, its log says what it waits for",
+                   "op-node has just started, and has no head yet");
+    else
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
+                   "if it has just started, wait. If it runs with --" CLIENT_SYNC_FLAG "=" CLIENT_SYNC_NEEDS_BLOCK
+                   ", start it once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT ". Otherwise its log says what it waits for",
+                   "op-node has no head, and the conductor has no block to replay to it");
+}
+
 static void check_fault(struct doctor_report *r, const struct conductor_status *s)
 {
     const char *restart =
@@ -159,10 +179,7 @@ static void check_fault(struct doctor_report *r, const struct conductor_status *
                    s->client.block.number);
         break;
     case CLIENT_FAULT_NO_HEAD:
-        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_STUCK,
-                   "if it runs with --" CLIENT_SYNC_FLAG "=" CLIENT_SYNC_NEEDS_BLOCK
-                   ", start it once with " CLIENT_SYNC_OWN_HEAD_ARGUMENT ". Otherwise its log says what it waits for",
-                   "op-node has no head, and the conductor has no block to replay to it");
+        report_no_head(r, s);
         break;
     default:
         break;

@@ -5,6 +5,7 @@
 #include "shared/clients/client_kinds.h"
 #include "tests/unit/shared/testing.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -152,6 +153,33 @@ static void test_each_problem_has_a_fix(void **state)
     }
 }
 
+static void test_a_missing_head_is_explained_by_its_cause(void **state)
+{
+    static const struct {
+        const char *health;
+        unsigned uptime_ms;
+        enum doctor_severity severity;
+        const char *text, *remedy;
+    } rows[] = {
+        {"ok", 59999, DOCTOR_WARNING, "has just started", "wait-ready"},
+        {"ok", 60000, DOCTOR_ERROR, "no block to replay", "--syncmode=consensus-layer"},
+        {"el_gone", 1000, DOCTOR_ERROR, "does not answer", "restart the execution client"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char json[256];
+        snprintf(json, sizeof json,
+                 "{\"health_reason\":\"%s\",\"client\":{\"kind\":\"op-node\",\"trouble\":\"no_head\"},"
+                 "\"children\":[{\"name\":\"op-node\",\"state\":\"running\",\"uptime_ms\":%u}]}",
+                 rows[i].health, rows[i].uptime_ms);
+        struct conductor_status *status = ctl_status_from_json(cJSON_Parse(json));
+        report.count = 0;
+        doctor_check_client(&report, status);
+        ctl_status_free(status);
+        expect_last(2, rows[i].severity, rows[i].text, rows[i].remedy);
+    }
+}
+
 static void test_a_lost_origin_is_named_where_the_client_stays_on_it(void **state)
 {
     (void)state;
@@ -170,6 +198,7 @@ int main(void)
         cmocka_unit_test(test_large_blocks_are_mentioned_where_gas_allows_them),
         cmocka_unit_test(test_a_missing_txpool_api_is_only_advice),
         cmocka_unit_test(test_each_problem_has_a_fix),
+        cmocka_unit_test(test_a_missing_head_is_explained_by_its_cause),
         cmocka_unit_test(test_a_lost_origin_is_named_where_the_client_stays_on_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
