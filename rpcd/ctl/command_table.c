@@ -82,9 +82,10 @@ const struct command command_table[] = {
      .manual = "planning.md#sizing"},
     {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .summary = "wait until this node is ready to take over",
      .description =
-         "Waits until this node knows a leader and is ready to take over sequencing. A witness passes too, as does a "
-         "replica that follows the chain. Use it between "
-         "the steps of a rolling upgrade. On timeout it exits with 4, or with 3 if the conductor is unreachable.\n\n"
+         "Waits until this node knows a leader and is ready to take over sequencing. Once the chain has begun, its "
+         "op-node must also have a head, which it may lack for a while after a start. A witness passes too, as does a "
+         "replica that follows the chain. Use it between the steps of a rolling upgrade. On timeout it exits with 4, "
+         "or with 3 if the conductor is unreachable.\n\n"
          "A ready node can still have a wrong sequencer key. To test that, transfer leadership to it and use "
          "`--publishing`, which also exits with 4 if the node loses leadership.",
      .examples = "conductorctl wait-ready\n"

@@ -23,12 +23,25 @@ struct turn {
     uint64_t term, first_number;
 };
 
+/* The leader's op-node counts too, because a conductor that has just started knows no consensus head until it has
+ * applied its Raft log. */
+static bool has_chain_begun(const struct conductor_status *s)
+{
+    return s->consensus_head.is_known || s->leader->unsafe_head.number > 0;
+}
+
 /* Each of the next three functions returns whether its goal is reached. If not, ret_why receives the reason. */
 static bool is_ready(const struct conductor_status *s, char ret_why[WHY_SIZE])
 {
     snprintf(ret_why, WHY_SIZE, "%s is not ready: %s%s%s", s->node, words_describe_node(s),
              s->health_text[0] != '\0' ? ": " : "", s->health_text);
-    return ready_find_blocking_reason(s->readiness_name, true) == NULL;
+    if (ready_find_blocking_reason(s->readiness_name, true) != NULL)
+        return false;
+    /* A node stays ready while its op-node starts or resets, but cannot build a block until op-node has a head. An
+     * operator who restarted the next node now could leave no node that can. A witness has no op-node, and before the
+     * chain has begun, an op-node may get its head only from the first block. */
+    snprintf(ret_why, WHY_SIZE, "%s cannot take over yet: its op-node has no head", s->node);
+    return s->node_head.is_known || s->readiness == READY_WITNESS || !has_chain_begun(s);
 }
 
 static bool is_leading(const struct conductor_status *s, char ret_why[WHY_SIZE])

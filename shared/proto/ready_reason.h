@@ -54,9 +54,9 @@ const struct ready_reason_texts *ready_reason_texts(uint32_t reason);
  * node would pass GET /ready. Commands need the others, for example to see that a node is paused. */
 enum ready_reason ready_consider_log_lag(enum ready_reason reason, uint64_t log_lag_ms);
 
-/* Decides whether a node passes GET /ready and `conductorctl wait-ready`: it must be ready, a witness or a healthy
- * replica, and know a leader. `name` is the name of the node's readiness reason. Returns NULL if the node passes, and
- * otherwise the name of the reason why it does not. */
+/* Decides whether a node passes GET /ready, as `conductorctl wait-ready` also requires: it must be ready, a witness or
+ * a healthy replica, and know a leader. `name` is the name of the node's readiness reason. Returns NULL if the node
+ * passes, and otherwise the name of the reason why it does not. */
 const char *ready_find_blocking_reason(const char *name, bool knows_leader);
 
 #endif

@@ -62,6 +62,35 @@ def test_halt_outcomes(bin_dir):
         server.shutdown()
 
 
+class FixedStatus(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"result": self.server.status}).encode())
+
+    def log_message(self, *args):
+        pass
+
+
+def test_when_wait_ready_needs_a_head(bin_dir):
+    """The statuses have only fields that every release sends."""
+    genesis, block = {"number": 0, "hash": "0x01"}, {"number": 7, "hash": "0x02"}
+    with http.server.HTTPServer(("127.0.0.1", 0), FixedStatus) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for reason, node_head, consensus_head, leader_head, code in (
+                ("ready", block, block, block, 0), ("ready", None, block, None, 4), ("replica", None, block, block, 4),
+                ("witness", None, block, block, 0), ("paused", None, block, block, 4),
+                ("ready", None, None, None, 0), ("ready", None, None, genesis, 0), ("ready", None, None, block, 4)):
+            server.status = {
+                "node": "b", "leader": {"id": "a"}, "ready_reason": reason, "node_head": node_head,
+                "unsafe_head": consensus_head,
+                "servers": [{"id": "a", "contact_age_ms": 1, "record": {"age_ms": 1, "unsafe_head": leader_head}}]}
+            done = ctl(bin_dir, f"127.0.0.1:{server.server_port}", "wait-ready", "--timeout", "0")
+            assert done.returncode == code, (server.status, done)
+        server.shutdown()
+
+
 class FailsOnce(http.server.BaseHTTPRequestHandler):
     """Answers the first call with an error, and passes the others to a conductor."""
 

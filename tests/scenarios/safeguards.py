@@ -190,3 +190,28 @@ def an_expiring_ca_is_named(s):
         assert ("Rotate the CA" in wait_finding(node, "certificate_expiring")["fix"]) == is_ca
         assert ("rotate the CA" in node.log_text()) == is_ca
         node.stop()
+
+
+@scenario(nodes=4, kinds={3: WitnessNode})
+def wait_ready_waits_for_the_head_of_op_node(s):
+    """A restarted follower is ready before its op-node has a head. During a halt, that does not end by itself."""
+    witness = s.c.nodes[3]
+    lead = s.c.wait_sequencer()
+    node = s.others(lead, witness)[0]
+    lead.ctl("halt", "--yes")
+    assert node.stop() == 0
+    s.node_sim[node.index] = ["--like=elsync", "--sim=ignore_posted=1", "--sim=no_sync=1", "--sim=gossip_drop_in=100"]
+    s.start(node)
+    s.wait_reason(node, "ready")
+    cl.wait_for(lambda: "its op-node has no head" in node.ctl("wait-ready", "--timeout", "0", code=4), 10, "the reason")
+    cl.wait_for(lambda: node.status()["client"]["trouble"] == "no_head", 20, "the missing head to count as a fault")
+    findings = {f["code"]: f["severity"] for f in json.loads(node.ctl("doctor", "--json", code=None))}
+    assert findings.get("client_starting") == "warning" and "client_stuck" not in findings, findings
+    assert witness.status()["node_head"] is None
+    witness.ctl("wait-ready")
+    witness.ctl("pause", "--yes")
+    assert "not ready: paused" in witness.ctl("wait-ready", "--timeout", "0", code=4)
+    s.switch(node, ignore_posted=0, no_sync=0, gossip_drop_in=0)
+    lead.ctl("resume", "--all")
+    assert json.loads(node.ctl("wait-ready", "--json"))["node_head"] is not None
+    witness.ctl("wait-ready")
