@@ -114,6 +114,16 @@ static bool is_held_down_follower(const struct conductor_status *status, const c
     return m->is_current && !m->is_leader && m->readiness == READY_HELD_DOWN;
 }
 
+/* Returns whether the member is a follower that does not sequence, and is in hold-down, has no vote, or was disabled by
+ * an operator. It is no failover target, and its conductor keeps running, so restarting its op-node costs nothing. */
+static bool is_unneeded_follower(const struct conductor_status *status, const char *name)
+{
+    const struct member_status *m = member_find(status, name);
+    if (!m->is_current || m->is_leader || m->is_sequencing)
+        return false;
+    return m->readiness == READY_HELD_DOWN || preflight_is_disabled(m, m->readiness);
+}
+
 /* Returns a number that orders the restarts, highest first. The current leader goes last, and the member that led when
  * the command began goes just before it. An op-node that is known to build blocks is thus not restarted until a
  * restarted op-node has built some. A follower in hold-down goes first, because the others may have to wait for it to
@@ -272,7 +282,7 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
         step.action = ROLLING_RESTART;
         return step;
     }
-    const bool can_be_spared = preflight_has_other_ready(status, name) || is_held_down_follower(status, name);
+    const bool can_be_spared = preflight_has_other_ready(status, name) || is_unneeded_follower(status, name);
     if (!can_be_spared || lacks_transfer_target) {
         snprintf(step.why, sizeof step.why, "no other voter is ready to sequence while %.128s restarts", name);
     } else if (is_leader) {

@@ -3,8 +3,9 @@
  * A restart usually loads a new op-node version, which may be faulty. The procedure therefore keeps the chain running,
  * and keeps one op-node on the old version until the new version has built blocks:
  *
- * 1. The followers restart one at a time, each only while another voter is ready to sequence, unless it is in
- *    hold-down. Each must be healthy and at the consensus head again before the next one restarts.
+ * 1. The followers restart one at a time, each only while another voter is ready to sequence, unless it is paused,
+ *    drained, in hold-down or a standby. Each must be healthy and at the consensus head again before the next one
+ *    restarts.
  * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
  * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
  *    restarted must import them. No op-node may have exited unasked since the rolling restart last found it healthy.

@@ -223,12 +223,13 @@ static bool must_keep_revision(const struct rollout *r, const struct rollout_pod
  * of all pods must be stable, and one of these cases must apply:
  * - No pod is healthy, and none may be sequencing, so the chain has already stalled.
  * - Every other pod is healthy, or at least votes and is no worse off than `pod`. A pod whose log lags is worse off
- *   than any whose log does not. If `pod` is ready, or may be sequencing although no operator has disabled it, another
- * voter must also be ready to take over.
+ *   than any whose log does not. If `pod` is a ready voter or may be sequencing, another voter must also be ready to
+ *   take over. The exception is a cluster in which an operator has disabled every voter. None would become ready, and
+ *   the update would never finish.
  */
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
-    bool is_stalled = true, are_others_as_healthy = true, has_successor = false;
+    bool is_stalled = true, are_others_as_healthy = true, has_successor = false, is_any_held_down = false;
     if (pod->state == POD_DOWN)
         return is_settled(r, pod, now_s);
     if (lacks_voters(r))
@@ -239,6 +240,8 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
         const bool is_healthy = other->state >= POD_IDLE;
         if (is_healthy || other->may_be_sequencing)
             is_stalled = false;
+        if (other->is_held_down)
+            is_any_held_down = true;
         if (other == pod)
             continue;
         if (!is_healthy && (other->state < POD_VOTING || other->state < pod->state))
@@ -250,9 +253,9 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
     }
     if (is_stalled)
         return true;
-    const bool is_disabled = pod->state == POD_IDLE && !pod->is_held_down;
+    const bool are_all_disabled = pod->state == POD_IDLE && !has_successor && !is_any_held_down;
     const bool needs_successor =
-        (pod->state == POD_READY && !pod->is_non_voter) || (pod->may_be_sequencing && !is_disabled);
+        (pod->state == POD_READY && !pod->is_non_voter) || (pod->may_be_sequencing && !are_all_disabled);
     return are_others_as_healthy && (has_successor || !needs_successor);
 }
 

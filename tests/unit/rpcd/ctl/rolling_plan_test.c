@@ -129,7 +129,13 @@ static void the_next_step(void **state)
         /* Nobody else could sequence. */
         {"pds", NULL, CLUSTER(LED_BY("a"), READY("a"), IS("b", "paused"), SILENT("c")), ROLLING_WAIT, 0},
         {"sps", NULL, CLUSTER(LED_BY("a"), IS("a", "unhealthy"), READY("b"), SILENT("c")), ROLLING_WAIT, 1},
+        {"sps", NULL, CLUSTER(LED_BY("a"), IS("a", "unhealthy"), IS("b", "lagging"), SILENT("c")), ROLLING_WAIT, 1},
+        {"pps", NULL,
+         CLUSTER(LED_BY("a"), IS("a", "paused"), SERVER("b", "", "10", "'ready_reason':'paused','sequencing':true"),
+                 SILENT("c")),
+         ROLLING_WAIT, 1},
         /* Nobody has to. */
+        {"sps", NULL, CLUSTER(LED_BY("a"), IS("a", "unhealthy"), IS("b", "paused"), SILENT("c")), ROLLING_RESTART, 1},
         {"pdd", NULL,
          CLUSTER(LED_BY("a") ",'halt':{'kind':'paused'}", IS("a", "paused"), IS("b", "paused"), IS("c", "paused")),
          ROLLING_RESTART, 0},
