@@ -349,3 +349,13 @@ void derivation_lose_blocks(struct derivation *d, uint64_t n)
     d->lost_at_ms = clock_mono_ms();
     sequencer_drop_block(s->sequencer);
 }
+
+/* op-node keeps no record of a loss. Its head has stayed where it was, and the next payload on that head succeeds as
+ * soon as the execution client has the parent again (insertUnsafePayload in op-node's engine_controller.go). */
+void derivation_on_import(struct derivation *d)
+{
+    if (!derivation_is_stuck(d) || !chain_has(d->s->chain, d->lost_head.number, d->lost_head.hash))
+        return;
+    head_raise(d->s->head, &d->lost_head);
+    d->lost_head.slot_ms = 0;
+}

@@ -55,5 +55,7 @@ int derivation_reorg_l1(struct derivation *d, int64_t value);
 int derivation_return_l1(struct derivation *d);
 /* The execution client loses its newest blocks. */
 void derivation_lose_blocks(struct derivation *d, uint64_t n);
+/* The execution client has received blocks through the Engine API, which may be the ones that it lost. */
+void derivation_on_import(struct derivation *d);
 
 #endif

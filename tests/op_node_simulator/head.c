@@ -69,6 +69,14 @@ void head_align(struct head *h)
     h->is_apart = false;
 }
 
+void head_raise(struct head *h, const struct block_ref *ref)
+{
+    if (head_get(h)->number >= ref->number)
+        return;
+    h->own = *ref;
+    h->is_apart = ref->number < chain_head(h->s->chain)->number;
+}
+
 void head_on_work(struct head *h)
 {
     if (h->state == HEAD_HIDDEN || h->state == HEAD_STALE)

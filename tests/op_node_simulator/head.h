@@ -29,6 +29,8 @@ int head_move_client(struct head *h, const struct block_ref *ref, const uint8_t 
 
 /* The head is the execution client's again. */
 void head_align(struct head *h);
+/* The head is at least this block, which the execution client has. */
+void head_raise(struct head *h, const struct block_ref *ref);
 /* Call it before a reset. */
 void head_on_reset(struct head *h);
 /* It has begun a block, or derived one. */

@@ -2,6 +2,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/payload/json.h"
+#include "tests/op_node_simulator/derivation.h"
 #include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
 
@@ -180,6 +181,7 @@ static void do_forkchoice_updated(struct sim *s, struct rpc_call *call, struct j
         path[n++] = b;
     for (; n > 0; n--)
         head_move_client(s->head, &path[n - 1]->ref, path[n - 1]->record, path[n - 1]->len, "engine");
+    derivation_on_import(s->derivation);
     sequencer_wake(s->sequencer);
     if (chain_by_hash(s->chain, head) == NULL)
         answer_status(call, true, "SYNCING", NULL);
