@@ -33,6 +33,11 @@ execution:
       - --authrpc.jwtsecret=/engine/jwt.hex
       - --disable-discovery
       - --nat=none
+      # That page also explains these four flags, and those that peers need on IPv6.
+      - --no-persist-peers
+      - --txpool.nolocals
+      - --txpool.max-account-slots=256
+      - --builder.interval=100ms
     securityContext: *restricted
     volumeMounts:
       - {name: chain, mountPath: /data}
@@ -46,6 +51,9 @@ opNode:
       - --l2=http://127.0.0.1:8551
       - --l2.jwt-secret=/engine/jwt.hex
       - --rollup.config=/config/rollup.json
+      # Once rollup.json has a lagoon_time, op-node needs this flag even without interop, unless the chain is in the
+      # superchain registry. Add dependencies.json to chain-config, with {"dependencies":{"CHAIN_ID":{}}} in it.
+      # - --interop.dependency-set=/config/dependencies.json
       - --p2p.no-discovery
       - --p2p.priv.path=/keys/p2p-$(POD_INDEX)
       # op-node p2p priv2id < p2p-0 prints PEER_0.

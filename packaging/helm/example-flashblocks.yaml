@@ -42,6 +42,11 @@ execution:
       - --authrpc.jwtsecret=/engine/jwt.hex
       - --disable-discovery
       - --nat=none
+      # docs/transactions.md explains these four flags, and those that peers need on IPv6.
+      - --no-persist-peers
+      - --txpool.nolocals
+      - --txpool.max-account-slots=256
+      - --builder.interval=100ms
       - --p2p-secret-key=/keys/p2p-$(POD_INDEX)
       # The builders receive transactions and missed blocks from these peers. op-reth p2p enode p2p-0 prints ENODE_0.
       # If op-node follows op-supernode, add the supernode's execution client (docs/clients.md).
@@ -70,6 +75,10 @@ extraContainers:
       - --disable-discovery
       - --nat=none
       - *peers
+      # With a lower limit than op-reth, the builder would drop transactions that op-reth has accepted.
+      - --txpool.max-account-slots=256
+      - --txpool.nolocals
+      - --no-persist-peers
       # The block_time of rollup.json, in milliseconds.
       - --rollup.chain-block-time=2000
       - --flashblocks.enabled
@@ -102,6 +111,9 @@ opNode:
       - --l2=http://127.0.0.1:8081
       - --l2.jwt-secret=/engine/jwt.hex
       - --rollup.config=/config/rollup.json
+      # Once rollup.json has a lagoon_time, op-node needs this flag even without interop, unless the chain is in the
+      # superchain registry. Add dependencies.json to chain-config, with {"dependencies":{"CHAIN_ID":{}}} in it.
+      # - --interop.dependency-set=/config/dependencies.json
       - --p2p.no-discovery
       - --p2p.priv.path=/keys/p2p-$(POD_INDEX)
       - --p2p.static=/dns4/op-conductor-0/tcp/9222/p2p/PEER_0,/dns4/op-conductor-1/tcp/9222/p2p/PEER_1,/dns4/op-conductor-2/tcp/9222/p2p/PEER_2

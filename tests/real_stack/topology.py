@@ -34,6 +34,13 @@ def client_flags(settings, n):
     return flags + ([GOSSIP_OFF[settings.client]] if settings.tx_gossip == "off" else [])
 
 
+def with_flags(line, flags):
+    """op-reth rejects a repeated flag, so the page's flags replace those of the same name in the command line."""
+    for flag in flags:
+        line = re.sub(rf"\s{re.escape(flag.partition('=')[0])}(=\S*)?(?!\S)", "", line)
+    return " ".join([line, *flags])
+
+
 def geth_config(n):
     return with_peers(blocks("op-geth")[1], n)
 
