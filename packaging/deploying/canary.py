@@ -15,7 +15,8 @@ def find_leader(hosts: list[Host]) -> str:
 
 
 def expects_blocks(hosts: list[Host]) -> bool:
-    return rules.is_sequencing(hosts) and not any(host.status.get("halt") or host.is_shadowing for host in hosts)
+    return rules.is_sequencing(hosts) and not any(
+        host.status.is_halted or host.status.is_shadowing or host.is_single_sequencer for host in hosts)
 
 
 def is_publishing(hosts: list[Host]) -> bool:
@@ -33,7 +34,7 @@ def may_start_publishing(hosts: list[Host]) -> bool:
 def can_get_leadership(name: str, hosts: list[Host]) -> bool:
     """Whether the member leads or is ready to, and no transfer is in progress. An unlisted member counts as ready."""
     is_ready = all(host.reason == "ready" for host in hosts if host.name == name and not host.ssh_error)
-    is_moving = not find_leader(hosts) or any(host.status.get("transferring") for host in hosts)
+    is_moving = not find_leader(hosts) or any(host.status.is_transferring for host in hosts)
     return not is_moving and (is_ready or find_leader(hosts) == name)
 
 
@@ -45,17 +46,17 @@ def may_sequence(host: Host, hosts: list[Host]) -> bool:
 
 def obstacle_to_test(host: Host, hosts: list[Host], was_publishing: bool, restarts_leader: bool) -> str:
     """Returns why the test would prove nothing, or would override an operator. deploy then continues without it."""
-    if any(other.is_shadowing for other in hosts):
+    if any(other.status.is_shadowing for other in hosts):
         return "the Go op-conductor is in charge"
-    if any(other.status.get("halt") for other in hosts):
+    if any(other.status.is_halted for other in hosts):
         return "the chain is halted"
     if not may_sequence(host, hosts):
         return "it may not lead"
     if not was_publishing:
         return "no member was known to receive blocks by gossip before"
     if not host.is_well:
-        return f"it is not ready: {host.reason}"
-    if not restarts_leader and any(other.reason == "paused" and other.leader == other.name for other in hosts):
+        return f"it is not ready: {host.condition}"
+    if not restarts_leader and any(other.reason == "paused" and other.leads for other in hosts):
         return "the leader is paused"
     return ""
 

@@ -10,16 +10,15 @@ import shlex
 from typing import Any
 
 from deploying import rules
-from deploying.clients import HEADER_BYTES, check_processor
+from deploying.clients import check_processor
 from deploying.hosts import Host
-from deploying.ssh import remote
+from deploying.remote import Remote
 from deploying.syntax import MANUAL, Failure
 
 MAX_JSON_BYTES = 256 << 20  # A larger genesis would take gigabytes of memory to read.
 FILE_FLAG = re.compile(r"(?<!\S)--?(rollup\.config|rollup\.l1-chain-config|l2\.jwt-secret|interop\.dependency-set)"
                        r"[= ]+(/[\w./+-]+)(?!\S)")
 OTHER_CHAIN = "Is this the cluster.ini of another chain? A host serves only one"
-CALL = """OP_CONDUCTOR_RPC_JWT_SECRET='' timeout 5 /usr/bin/conductorctl --rpc {} call {} 2> /dev/null"""
 
 
 @dataclasses.dataclass
@@ -27,6 +26,7 @@ class Chain:
     source: str  # for messages
     l2_id: int
     genesis: str = ""  # Empty if the source does not tell.
+    start: tuple[int, int] | None = None  # the number and the time of the genesis block
 
     def contradicts(self, other: Chain) -> bool:
         return self.l2_id != other.l2_id or bool(self.genesis and other.genesis and self.genesis != other.genesis)
@@ -35,14 +35,23 @@ class Chain:
         return f"{self.source} has chain {self.l2_id}" + (f" with the genesis {self.genesis}" if self.genesis else "")
 
 
+def read_start(number: int | str | None, time_s: int | str | None) -> tuple[int, int] | None:
+    return None if time_s is None else (int(str(number or 0), 0), int(str(time_s), 0))
+
+
 def recognize(source: str, content: Any) -> Chain | None:
     """Understands a rollup config, an L2 genesis, and the result of eth_chainId."""
     try:
         if isinstance(content, str):
             return Chain(source, int(content, 16))
         if "l2_chain_id" in content:
-            return Chain(source, int(content["l2_chain_id"]), str(content["genesis"]["l2"]["hash"]).lower())
-        return Chain(source, int(content["config"]["chainId"])) if "optimism" in content["config"] else None
+            block, time_s = content["genesis"]["l2"], content["genesis"].get("l2_time")
+            return Chain(source, int(content["l2_chain_id"]), str(block["hash"]).lower(),
+                         read_start(block.get("number"), time_s))
+        if "optimism" not in content["config"]:
+            return None
+        return Chain(source, int(content["config"]["chainId"]),
+                     start=read_start(content.get("number"), content.get("timestamp")))
     except (KeyError, TypeError, ValueError):
         return None
 
@@ -58,26 +67,21 @@ def read_local(path: pathlib.Path) -> Chain | None:
     return recognize(str(path), content) if isinstance(content, dict) else None
 
 
-def ask_host(host: Host) -> list[Chain]:
+def ask_host(remote: Remote, host: Host) -> list[Chain]:
     """Checks what the new settings expect to find on the host, and returns the chains that it names."""
-    command = host.node_command if host.is_new or "OP_CONDUCTOR_NODE_COMMAND" in host.changes else ""
+    command = host.node_command if host.is_new or "OP_CONDUCTOR_NODE_COMMAND" in host.plan.variables else ""
     programs = [word for word in [*shlex.split(command)[:1], *host.own_programs]
                 if word not in host.files and (word.startswith("/") or "/" not in word)]
     files = {path: flag for flag, path in FILE_FLAG.findall(command) if path not in host.files}
-    questions = {f"{path} on {host.name}": f"head -c 100000 {path}"
-                 for path, flag in files.items() if flag == "rollup.config"}
+    questions: dict[str, tuple[str, ...]] = {f"{path} on {host.name}": ("print_file", path)
+                                             for path, flag in files.items() if flag == "rollup.config"}
     for name, method in (("NODE_RPC", "optimism_rollupConfig"), ("EXECUTION_RPC", "eth_chainId")):
-        url = host.setting(name.lower().replace("_", ".")) or host.values.get(name) or ""
-        if not host.is_new and f"OP_CONDUCTOR_{name}" in host.changes and url.startswith("http"):
-            questions[f"the {name} of {host.name}"] = CALL.format(shlex.quote(url), method)
-    commands = [*(f"od -An -v -tx1 -N{HEADER_BYTES} \"$(command -v {shlex.quote(word)})\"" for word in programs),
-                *(f"test -f {path} && echo yes" for path in files), *questions.values()]
-    if not commands:
-        return []
-    script = "".join(f"printf 'answer=%s\\n' \"$({{ {text}; }} 2> /dev/null < /dev/null | tr -d '\\r\\n')\"\n"
-                     for text in commands)
-    said = remote(host, "PATH=/usr/local/bin:$PATH exec sh", data=script.encode())
-    answers = dict(zip([*programs, *files, *questions], re.findall(r"^answer=(.*)$", said, re.M)))
+        url = host.setting(name.lower().replace("_", ".")) or host.filled.get(name) or host.values.get(name) or ""
+        if not host.is_new and f"OP_CONDUCTOR_{name}" in host.plan.variables and url.startswith("http"):
+            questions[f"the {name} of {host.name}"] = ("print_call", url, method)
+    answers = dict(zip([*programs, *files, *questions], remote.ask(host, [
+        *(("print_header", word) for word in programs), *(("print_if_file", path) for path in files),
+        *questions.values()])))
     for name in (*programs, *files):
         if not answers[name]:
             raise Failure(f"{host.name} has no {name}: put it there, or let deploy copy it with {{file:PATH}}")
@@ -92,18 +96,27 @@ def ask_host(host: Host) -> list[Chain]:
     return [chain for chain in chains if chain]
 
 
-def check_chain(hosts: list[Host]) -> None:
+def check_starts(one: Chain, other: Chain) -> None:
+    """A chain that was migrated to the OP Stack has a later genesis block in its rollup config."""
+    if one.start and other.start and one.start[0] == other.start[0] and one.start[1] != other.start[1]:
+        raise Failure(f"the genesis block has the time {one.start[1]} in {one.source}, but {other.start[1]} in "
+                      f"{other.source}. Is one of them from an earlier attempt at this chain?")
+
+
+def check_chain(remote: Remote, hosts: list[Host]) -> None:
     if rules.has_other_ports(hosts):
         raise Failure(f"the list gives every member another consensus port and another RPC port. {OTHER_CHAIN}")
     chains = []
     for host in hosts:
-        if running := host.status.get("chain"):
-            chains.append(Chain("the cluster", running["l2_id"], running["genesis"].lower()))
+        if host.status.chain_id is not None:
+            chains.append(Chain("the cluster", host.status.chain_id, host.status.genesis))
             break
     for host in hosts:
         sources = (file.source for file in host.files.values() if isinstance(file.source, pathlib.Path))
-        chains += [*filter(None, map(read_local, sources)), *ask_host(host)]
+        chains += [*filter(None, map(read_local, sources)), *ask_host(remote, host)]
     for index, chain in enumerate(chains):
         if other := next((other for other in chains[:index] if other.contradicts(chain)), None):
             raise Failure(f"{chain}, but {other}. {OTHER_CHAIN}. "
                           f"After a new genesis, see {MANUAL}/reference/deployment.md#reuse-hosts-from-an-old-cluster")
+        for other in chains[:index]:
+            check_starts(other, chain)

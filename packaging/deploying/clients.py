@@ -16,20 +16,20 @@ import struct
 
 from deploying import peers
 from deploying.hosts import PLACEHOLDER, File, Host
-from deploying.syntax import MANUAL, Failure
+from deploying.syntax import MANUAL, Failure, find_mistake
 
 STORE = "/opt/op-conductor"
 NODE_USER, EXECUTION_USER, SUPERVISOR_USER = "op-conductor-node", "op-execution", "op-conductor-supervisor"
 DATA = "/var/lib/op-execution/data"
 ENGINE_RPC = "http://127.0.0.1:8551"
+NODE_RPC, EXECUTION_RPC = "http://127.0.0.1:9545", "http://127.0.0.1:8545"  # the installer's defaults
 ENGINE_SECRET, P2P_KEY = "generated-engine.hex", "generated-p2p.key"
 ELF_MAGIC = b"\x7fELF"
 OTHER_SYSTEMS = (b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ")  # macOS and Windows
 ELF_MACHINES = {0x3E: "x86_64", 0xB7: "aarch64"}
 HEADER_BYTES = 64
 CHUNK_BYTES = 1 << 20
-# The data gets its name only when it is complete, because op-geth takes a directory without a genesis for Ethereum's.
-INITIALIZE = f'[ -n "$(ls -A {DATA} 2> /dev/null)" ] || {{ rm -rf {DATA}.new; "$@"; mv -T {DATA}.new {DATA}; }}'
+INITIALIZE = pathlib.Path(__file__).with_name("remote") / "initialize.sh"
 SERVICE = f"""\
 # deploy writes this file. For changes of your own, run: systemctl edit op-execution
 # Program: {{program}}
@@ -55,10 +55,28 @@ TimeoutStartSec=600
 TimeoutStopSec=300
 LimitNOFILE=1048576
 NoNewPrivileges=yes
+CapabilityBoundingSet=
 ProtectSystem=strict
 ProtectHome=yes
+ProtectProc=invisible
 PrivateTmp=yes
 PrivateDevices=yes
+ProtectHostname=yes
+ProtectClock=yes
+ProtectKernelTunables=yes
+ProtectKernelModules=yes
+ProtectKernelLogs=yes
+ProtectControlGroups=yes
+RemoveIPC=yes
+# The clients list the machine's addresses through netlink.
+RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM
 
 [Install]
 WantedBy=multi-user.target
@@ -81,8 +99,8 @@ def check_processor(host: Host, name: str, header: bytes) -> None:
         raise Failure(f"{name} is a program for another operating system: {host.name} needs one for Linux")
     if header.startswith(ELF_MAGIC):
         made_for = ELF_MACHINES.get(int.from_bytes(header[18:20], "little"), "another processor")
-        if made_for != host.facts["machine"]:
-            raise Failure(f"{name} is a program for {made_for}, but {host.name} is {host.facts['machine']}: "
+        if made_for != host.facts.machine:
+            raise Failure(f"{name} is a program for {made_for}, but {host.name} is {host.facts.machine}: "
                           "name the right one in that host's section")
 
 
@@ -150,11 +168,12 @@ class Filler:
                                if found["kind"] == "file" else found[0], text)
 
 
-def make_filler(host: Host, user: str, folder: pathlib.Path, seed: bytes, client: str, listed: list[str]) -> Filler:
+def make_filler(host: Host, user: str, folder: pathlib.Path, secrets: peers.Secrets, client: str,
+                listed: list[str]) -> Filler:
     return Filler(host, user, folder,
                   {"{peers}": ",".join(listed), "{quoted-peers}": ", ".join(f'"{peer}"' for peer in listed)},
-                  {"{engine-secret}": (ENGINE_SECRET, peers.derive_secret(seed, host, "engine")),
-                   "{p2p-key}": (P2P_KEY, peers.derive_secret(seed, host, client))})
+                  {"{engine-secret}": (ENGINE_SECRET, secrets.own(host, "engine")),
+                   "{p2p-key}": (P2P_KEY, secrets.own(host, client))})
 
 
 def quote_for_systemd(words: list[str]) -> str:
@@ -170,7 +189,12 @@ def split_command(host: Host, setting: str, text: str) -> list[str]:
         raise Failure(f"the {setting} of {host.name} has an open quote") from None
     if not words or not words[0].startswith("/"):
         raise Failure(f"the {setting} of {host.name} must begin with {{file:PROGRAM}}, or with a program's whole path")
+    host.warnings.update(f"a word of {setting} {mistake}" for mistake in map(find_mistake, words) if mistake)
     return words
+
+
+def in_one_line(script: pathlib.Path) -> str:
+    return "; ".join(line for line in script.read_text(encoding="ascii").splitlines() if not line.startswith("#"))
 
 
 def make_service(host: Host, filler: Filler) -> None:
@@ -183,16 +207,23 @@ def make_service(host: Host, filler: Filler) -> None:
     if text := host.values.get("EXECUTION_INIT"):
         if "{data}" not in text:
             raise Failure(f"the EXECUTION_INIT of {host.name} must write to {{data}}")
-        filler.texts["{data}"] = f"{DATA}.new"
+        filler.texts["{data}"] = f"{DATA}/.initializing"
         words = split_command(host, "EXECUTION_INIT", filler.fill_command("EXECUTION_INIT"))
-        commands.insert(0, f"ExecStartPre={quote_for_systemd(['/bin/sh', '-ec', INITIALIZE, 'init', *words])}")
+        initialize = ["/bin/sh", "-c", in_one_line(INITIALIZE), "initialize", DATA, *words]
+        commands.insert(0, f"ExecStartPre={quote_for_systemd(initialize)}")
     host.service = SERVICE.format(program=host.execution_program, commands="\n".join(commands))
 
 
-def fill_host(host: Host, hosts: list[Host], folder: pathlib.Path, seed: bytes) -> None:
+def fill_settings(host: Host, conductor: Filler) -> None:
+    host.settings = [text if text.startswith(("hook.", "node.command=")) else
+                     conductor.fill_files(f"SET={text.partition('=')[0]}", text) for text in host.settings]
+
+
+def fill_host(host: Host, hosts: list[Host], folder: pathlib.Path, seed: bytes | peers.Secrets) -> None:
+    secrets = peers.Secrets(seed) if isinstance(seed, bytes) else seed
     user = host.setting("node.user")
-    user = (host.facts.get("node_user") if user is None else user) or NODE_USER
-    node = make_filler(host, user, folder, seed, "node", peers.list_node_peers(seed, host, hosts))
+    user = (host.facts.node_user if user is None else user) or NODE_USER
+    node = make_filler(host, user, folder, secrets, "node", peers.list_node_peers(secrets, host, hosts))
     has_secret = "{engine-secret}" in host.values.get("EXECUTION_COMMAND", "")
     if "{engine-secret}" in host.values.get("NODE_COMMAND", "") and not has_secret:
         raise Failure(f"the NODE_COMMAND of {host.name} has {{engine-secret}}, but no EXECUTION_COMMAND gives it to "
@@ -201,14 +232,24 @@ def fill_host(host: Host, hosts: list[Host], folder: pathlib.Path, seed: bytes) 
         host.filled["NODE_COMMAND"] = node.fill_command("NODE_COMMAND")
     host.variables = {name: node.fill_files(name, value) for name, value in host.variables.items()}
     conductor = Filler(host, SUPERVISOR_USER, folder)
-    host.settings = [text if text.startswith(("hook.", "node.command=")) else
-                     conductor.fill_files(f"SET={text.partition('=')[0]}", text) for text in host.settings]
+    fill_settings(host, conductor)
+    if host.has_old_units:  # A setting that is left out would keep the URL of the old unit.
+        host.filled.update(NODE_RPC=host.values.get("NODE_RPC") or NODE_RPC,
+                           EXECUTION_RPC=host.values.get("EXECUTION_RPC") or EXECUTION_RPC)
     if host.values.get("EXECUTION_COMMAND"):
-        listed = peers.list_execution_peers(seed, host, hosts)
-        make_service(host, make_filler(host, EXECUTION_USER, folder, seed, "execution", listed))
+        listed = peers.list_execution_peers(secrets, host, hosts)
+        make_service(host, make_filler(host, EXECUTION_USER, folder, secrets, "execution", listed))
     if has_secret and host.setting("engine.rpc") != "":
         secret = conductor.add_text(*node.secrets["{engine-secret}"])
         host.settings = [f"engine.rpc={ENGINE_RPC}", f"engine.jwt-secret={secret}", *host.settings]
+
+
+def leave_clients(host: Host, folder: pathlib.Path) -> None:
+    """Fills in only the conductor's settings, for a host whose clients stay in OLD_UNITS."""
+    host.keeps_units, host.variables = True, {}
+    host.filled = {"NODE_COMMAND": "", "NODE_RPC": host.values.get("OLD_NODE_RPC") or NODE_RPC,
+                   "EXECUTION_RPC": host.values.get("OLD_EXECUTION_RPC") or EXECUTION_RPC}
+    fill_settings(host, Filler(host, SUPERVISOR_USER, folder))
 
 
 def needs_seed(hosts: list[Host]) -> bool:
@@ -216,21 +257,28 @@ def needs_seed(hosts: list[Host]) -> bool:
                for placeholder in ("{engine-secret}", "{p2p-key}"))
 
 
-def has_other_secrets(host: Host) -> bool:
-    """Whether an earlier run has given the host secrets from another seed."""
-    def generated(paths: list[str]) -> set[str]:
-        return {path.split("/", 4)[-1] for path in paths if path.endswith((f"/{ENGINE_SECRET}", f"/{P2P_KEY}"))}
+def find_secret_files(host: Host) -> dict[str, str]:
+    """Returns the paths of the generated secrets that the host uses now, by purpose."""
+    paths: dict[str, str] = {}
+    for path in (path for path in host.facts.used_files if path in host.facts.files):
+        if path.endswith(f"/{ENGINE_SECRET}"):
+            paths.setdefault("engine", path)
+        elif path.endswith(f"/{P2P_KEY}"):
+            paths["execution" if path.startswith(f"{STORE}/{EXECUTION_USER}/") else "node"] = path
+    return paths
 
-    present, wanted = generated(host.present_files), generated(list(host.files))
-    return bool(present and wanted) and not present & wanted and not host.is_new
+
+def has_contents(path: str, text: str) -> bool:
+    return path.split("/")[-2] == hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
-def would_start_stopped_service(host: Host) -> bool:
-    is_stopped = bool(host.facts.get("service")) and host.facts.get("service_state") == "inactive"
-    return is_stopped and host.changes_service and not host.is_new
+def changes_engine_secret(host: Host) -> bool:
+    """If so, neither client works until the other has restarted, too."""
+    present = find_secret_files(host).get("engine")
+    return bool(present) and present not in host.files and any(path.endswith(ENGINE_SECRET) for path in host.files)
 
 
 def is_downgrade(host: Host) -> bool:
     """Whether another execution client has started on the host since this one last did."""
-    started = host.facts.get("programs", "").split()
+    started = host.facts.programs
     return host.execution_program in started and host.execution_program != started[-1]

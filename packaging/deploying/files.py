@@ -13,15 +13,16 @@ import sys
 import tempfile
 
 from deploying.hosts import Host
-from deploying.ssh import CALL_TIMEOUT_S
 from deploying.syntax import Failure
 
 HERE = pathlib.Path(__file__).resolve().parents[1]
 MACHINE_FILE = "files/usr/share/op-conductor/installer/machine"
+LIST_FILE = "files/usr/share/op-conductor/installer/files"  # has the checksums of all other files
 VERSION_FILE = "files/usr/share/op-conductor/installer/version"
 READER_FILE = "files/usr/share/op-conductor/installer/env_file.sh"
 SEED = "clients.hex"  # from which the clients' secrets are derived
-NEW_SECRET, NEW_CA = "jwt.new", "ca.new"  # They exist while a rotation is unfinished.
+NEW_SECRET, NEW_CA, NEW_SEED = "jwt.new", "ca.new", "clients.new"  # They exist while a rotation is unfinished.
+COMMAND_TIMEOUT_S = 60
 DEBIAN_ARCH = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
@@ -36,7 +37,7 @@ class Release:
                 raise Failure(f"there is no file {file}")
             if file not in self.packages:
                 place = tempfile.mkdtemp(dir=scratch)
-                subprocess.run(["tar", "-xzof", file, "-C", place, "--strip-components=1"], timeout=CALL_TIMEOUT_S)
+                subprocess.run(["tar", "-xzof", file, "-C", place, "--strip-components=1"], timeout=COMMAND_TIMEOUT_S)
                 if not pathlib.Path(place, MACHINE_FILE).exists():
                     raise Failure(f"{file} is no archive of op-conductor")
                 places.append(pathlib.Path(place))
@@ -46,15 +47,22 @@ class Release:
         self.reader = (places[0] / READER_FILE).read_text(encoding="ascii")
 
     def archive_for(self, host: Host) -> pathlib.Path:
-        machine = host.facts["machine"]
+        machine = host.facts.machine
         if machine not in self.archives:
             raise Failure(f"{host.name} is {machine}: name the archive for {DEBIAN_ARCH.get(machine, machine)} "
                           "after the list of hosts")
         return self.archives[machine]
 
+    def installer_knows(self, host: Host, option: str) -> bool:
+        return option.encode() in (self.archive_for(host) / "install").read_bytes()
+
     def has_old_installer(self, host: Host) -> bool:
         """A rollback may use the installer of 0.2.0, which knows neither --no-restart nor op-node's variables."""
-        return b"--no-restart" not in (self.archive_for(host) / "install").read_bytes()
+        return not self.installer_knows(host, "--no-restart")
+
+    def identify(self, host: Host) -> str:
+        """Returns a text that differs between any two builds which the host could get."""
+        return hashlib.sha256((self.package_for(host) or self.archive_for(host) / LIST_FILE).read_bytes()).hexdigest()
 
     def version_for(self, host: Host) -> str:
         """Returns a text that contains the version which the host would get."""
@@ -63,11 +71,11 @@ class Release:
 
     def package_for(self, host: Host) -> pathlib.Path | None:
         """Only for a host that has a package of this kind. The archive can replace a .deb, but no .rpm."""
-        machine, owner = host.facts["machine"], host.facts.get("owner")
+        machine, owner = host.facts.machine, host.facts.owner
         ending = f"{DEBIAN_ARCH.get(machine)}.deb" if owner == "deb" else f"{machine}.rpm"
         for package in self.packages if owner else []:
             system = re.search(r"_(debian\d+)_", package.name)
-            if package.name.endswith(ending) and (not system or system[1] == host.facts.get("system")):
+            if package.name.endswith(ending) and (not system or system[1] == host.facts.system):
                 return package
         if owner == "rpm":
             raise Failure(f"{host.name} has op-conductor from an .rpm: name the new one after the list of hosts")
@@ -78,7 +86,7 @@ class Release:
         program = str(own / "bin/conductorctl") if own else shutil.which("conductorctl")
         if not program:
             raise Failure("no conductorctl runs on this machine to make keys: use Linux, and name its archive")
-        done = subprocess.run([program, "pki", *words], capture_output=True, text=True, timeout=CALL_TIMEOUT_S)
+        done = subprocess.run([program, "pki", *words], capture_output=True, text=True, timeout=COMMAND_TIMEOUT_S)
         if done.returncode != 0:
             raise Failure(done.stderr.strip())
         print(done.stderr, end="", flush=True)
@@ -101,30 +109,30 @@ def write_private(path: pathlib.Path, text: str) -> None:
     os.replace(file.name, path)
 
 
-def read_seed(keys: pathlib.Path) -> bytes:
+def read_seed(path: pathlib.Path) -> bytes:
     """Returns a new one if there is none."""
-    if not (keys / SEED).exists():
+    if not path.exists():
         return secrets.token_bytes(32)
-    text = (keys / SEED).read_text(encoding="utf-8-sig", errors="replace").strip()
+    text = path.read_text(encoding="utf-8-sig", errors="replace").strip()
     if not re.fullmatch("[0-9a-fA-F]{64}", text):
-        raise Failure(f"{keys / SEED} must have 64 hex digits: restore it from your backup")
+        raise Failure(f"{path} must have 64 hex digits: restore it from your backup, or delete it")
     return bytes.fromhex(text)
 
 
 def digest_of(path: pathlib.Path) -> str:
-    """It agrees with `tell` in the survey."""
+    """It agrees with print_digest in remote/survey.sh."""
     return hashlib.sha256(b"".join(path.read_bytes().split())).hexdigest()
 
 
 def find_differing(path: pathlib.Path, fact: str, hosts: list[Host]) -> list[Host]:
     """Returns the members that have another file in place of this one."""
     digest = digest_of(path) if os.access(path, os.R_OK) else None
-    return [host for host in hosts if digest and not host.is_new and host.facts.get(fact, digest) != digest]
+    return [host for host in hosts if digest and not host.is_new and host.facts.key_digests.get(fact, digest) != digest]
 
 
 def check_keys_fit(keys: pathlib.Path, hosts: list[Host]) -> None:
     """One key that differs may be out of date. If none fits, the list is probably that of another cluster."""
-    members = [host for host in hosts if not host.is_new and "ca.crt" in host.facts]
+    members = [host for host in hosts if not host.is_new and "ca.crt" in host.facts.key_digests]
     is_foreign = all(find_differing(keys / name, name, members) == members for name in ("ca.crt", "jwt.hex"))
     if members and is_foreign:
         raise Failure(f"neither {keys / 'ca.crt'} nor {keys / 'jwt.hex'} is what the members have. Is this the "
@@ -141,6 +149,8 @@ def describe_differing_keys(keys: pathlib.Path, hosts: list[Host]) -> list[str]:
         elif others := [host.name for host in find_differing(keys / name, name, hosts)]:
             warnings.append(f"{keys / name} differs from that of {', '.join(others)}, which deploy leaves as it is. "
                             f"To replace it everywhere, run this with {flag}")
+    if (keys / NEW_SEED).exists():
+        warnings.append("the rotation of the clients' keys is not finished: run this with --rotate-client-keys")
     for host in hosts:
         for path, fact in ((keys / f"{host.name}.crt", "own.crt"), (keys / "rpc" / f"{host.name}.crt", "rpc.crt")):
             if find_differing(path, fact, [host]):
@@ -168,7 +178,8 @@ def prepare_keys(keys: pathlib.Path, hosts: list[Host], release: Release, scratc
         if not (copy / name).is_file():
             raise Failure(f"{keys} has no {name}")
         digest = digest_of(copy / name)
-        if old and all(host.facts.get(name) != digest for host in old) and (name in old[0].facts or name == "ca.crt"):
+        is_needed = bool(old) and (name in old[0].facts.key_digests or name == "ca.crt")
+        if is_needed and all(host.facts.key_digests.get(name) != digest for host in old):
             raise Failure(f"{keys / name} is not what the members have: copy /etc/op-conductor/{place} "
                           f"of {old[0].name} there")
     for host in hosts:

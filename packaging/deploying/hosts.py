@@ -4,18 +4,19 @@ from __future__ import annotations
 import dataclasses
 import hashlib
 import ipaddress
-import json
 import os
 import pathlib
 import re
-from typing import Any
 
+from deploying.facts import Facts, Plan, Status, is_true, parse_members
 from deploying.syntax import HOOK, Failure, find_mistake, read_lines, split_entry
 
 # The installer's answers, and the flag that each of them sets.
 ANSWERS = {"NODE_COMMAND": "node.command", "NODE_RPC": "node.rpc", "EXECUTION_RPC": "execution.rpc", "L1_RPC": "l1.rpc",
            "RPC_PORT": "rpc.port", "CONSENSUS_ADDR": "consensus.addr", "MIN_PEER_COUNT": "healthcheck.min-peer-count"}
 EXECUTION_SETTINGS = ("EXECUTION_COMMAND", "EXECUTION_INIT")
+# These describe a single sequencer that runs in units of its own.
+OLD_SETTINGS = ("OLD_UNITS", "OLD_DATA", "OLD_NODE_RPC", "OLD_EXECUTION_RPC")
 # deploy fills these in. ${name} belongs to a shell.
 PLACEHOLDER = re.compile(r"(?<![${])\{(?:(?P<kind>file|template):(?P<path>[^{}]+)|[a-z][a-z0-9_-]*(?::[^{}]*)?)\}")
 # The operator must replace these. PEERS and FLAGS come from the examples of cluster.ini and of the manual.
@@ -29,12 +30,8 @@ NOT_FOR_REPLICAS = (*VOTER_FLAGS, "node.command", "shadow.go-rpc")  # if they ar
 SEQUENCER_SETTING = re.compile(
     r"""(?:(?<![^\s"'])--?|_NODE_)(?:p2p[._])?(sequencer[._]key|signer[._](?:endpoint|header)|"""
     r"""(?:sequencer|conductor)[._]enabled(?!=["']?(?:0|f|false)\b)|mode[=\s]+["']?sequencer)""", re.I)
-TRUE = ("1", "t", "true")
+HIDE_HEALTH = ("paused", "drained", "held_down")  # These readiness reasons say nothing about op-node.
 DEFAULT_PORT = 50050
-
-
-def is_true(value: str | None) -> bool:
-    return (value or "").lower() in TRUE
 
 
 @dataclasses.dataclass
@@ -50,11 +47,11 @@ class Host:
     name: str
     values: dict[str, str] = dataclasses.field(default_factory=dict)
     settings: list[str] = dataclasses.field(default_factory=list)
-    facts: dict[str, str] = dataclasses.field(default_factory=dict)
+    facts: Facts = dataclasses.field(default_factory=Facts)
     variables: dict[str, str] = dataclasses.field(default_factory=dict, repr=False)  # of a managed op-node
     env_files: list[pathlib.Path] = dataclasses.field(default_factory=list)
     ssh_error: str = ""  # If set, the host has no facts, and is skipped for the rest of the run.
-    changes: set[str] = dataclasses.field(default_factory=set)  # the variables that the installer would set
+    plan: Plan = dataclasses.field(default_factory=Plan)
     needs_restart: bool = True
     was_stopped: bool = False  # is_stopped before this run, whose restart ends that
     warnings: set[str] = dataclasses.field(default_factory=set)
@@ -64,6 +61,10 @@ class Host:
     own_programs: list[str] = dataclasses.field(default_factory=list)  # of the service, if deploy does not copy them
     service: str = ""  # the unit of the execution client
     execution_program: str = ""  # changes whenever a program of that service does
+    starts_service: bool = False  # That service is stopped, and --force starts it.
+    keeps_units: bool = False  # Its clients still run in OLD_UNITS, and this run leaves them there.
+    runs: str = ""  # what it is to remember, including this run
+    first_head: int | None = None  # op-node's head when this run first saw one
 
     def setting(self, flag: str) -> str | None:
         return next((text[len(flag) + 1:] for text in reversed(self.settings) if text.startswith(f"{flag}=")), None)
@@ -76,7 +77,7 @@ class Host:
     @property
     def runs_as_replica(self) -> bool:
         """Whether it is one now, whatever the list says."""
-        return is_true(self.facts.get("replica")) or bool(self.status.get("replica"))
+        return self.facts.is_replica or self.status.is_replica
 
     @property
     def address(self) -> str:
@@ -96,86 +97,81 @@ class Host:
         return self.filled.get("NODE_COMMAND", "") if command is None else command
 
     @property
-    def present_files(self) -> list[str]:
-        return self.facts.get("files", "").split()
-
-    @property
     def missing_files(self) -> list[str]:
-        return [path for path in self.files if path not in self.present_files]
+        return [path for path in self.files if path not in self.facts.files]
 
     @property
     def changes_service(self) -> bool:
-        return bool(self.service) and hashlib.sha256(self.service.encode()).hexdigest() != self.facts.get("service")
-
-    def json(self, fact: str) -> dict[str, Any]:
-        return dict(json.loads(self.facts.get(fact) or "{}"))
+        return bool(self.service) and hashlib.sha256(self.service.encode()).hexdigest() != self.facts.service_digest
 
     @property
-    def status(self) -> dict[str, Any]:
-        return self.json("status")
+    def restarts_service(self) -> bool:
+        return self.changes_service or (self.starts_service and self.facts.is_service_stopped)
 
     @property
-    def reloadable(self) -> set[str]:
-        return {setting["name"] for setting in self.json("settings").get("settings", []) if setting["reloads"]}
-
-    def running(self, flag: str) -> str:
-        """Returns the value that is in effect."""
-        values = {setting["name"]: setting["value"] for setting in self.json("settings").get("settings", [])}
-        return str(values.get(flag) or "")
+    def old_units(self) -> list[str]:
+        return self.values.get("OLD_UNITS", "").split()
 
     @property
-    def manages_node(self) -> bool:
-        return any(child["name"] == "op-node" for child in self.status.get("children", []))
+    def has_old_units(self) -> bool:
+        """Whether deploy has yet to take over from them."""
+        return bool(self.old_units) and not self.ssh_error and not self.facts.has_node_command
+
+    @property
+    def status(self) -> Status:
+        return self.facts.status
 
     @property
     def leader(self) -> str:
-        return str((self.status.get("leader") or {}).get("id") or "")
+        return self.status.leader
+
+    @property
+    def leads(self) -> bool:
+        return self.leader == self.name
 
     @property
     def reason(self) -> str:
-        if not self.status:
+        if not self.status.has_answered:
             return "its conductor does not answer"
-        return str(self.status["ready_reason"]) if self.leader else "it knows no leader"
+        return self.status.ready_reason if self.leader else "it knows no leader"
+
+    @property
+    def condition(self) -> str:
+        """The reason, and what it hides."""
+        if self.reason not in HIDE_HEALTH or self.is_well:
+            return self.reason
+        return f"{self.reason}, and {self.status.health_text or self.status.health_reason}"
+
+    @property
+    def is_well(self) -> bool:
+        """It agrees with `look` in installer/service.sh. While the chain stands, every head is old."""
+        if self.reason in HIDE_HEALTH:
+            return self.facts.is_witness or self.status.health_reason in ("ok", "unsafe_lag")
+        return self.reason in ("ready", "witness", "replica")
+
+    @property
+    def has_node(self) -> bool:
+        """Whether op-node answers."""
+        return self.status.health_reason not in ("", "unknown", "node_unreachable")
+
+    @property
+    def is_single_sequencer(self) -> bool:
+        """Whether its op-node builds the chain without a conductor, as it does before the switch to the cluster."""
+        return self.status.sequences and self.status.lacks_conductor and self.status.consensus_head is None
 
     @property
     def is_new(self) -> bool:
         """It gets the list and keys. So does a member that has lost its configuration."""
-        return not self.ssh_error and (not self.facts.get("name") or "storage" not in self.facts)
+        return not self.ssh_error and not (self.facts.name and self.facts.has_storage)
 
     @property
     def has_cluster(self) -> bool:
-        return not self.is_new and bool(self.leader or self.cluster_id or "joined" in self.facts)
+        return not self.is_new and bool(self.leader or self.status.cluster_id or self.facts.has_joined)
 
     @property
     def needs_list(self) -> bool:
         """An earlier run may have set it up with a wrong address, or may have been interrupted before it joined."""
-        return self.is_new or (bool(self.facts.get("list")) and not self.has_cluster)
-
-    @property
-    def cluster_id(self) -> str:
-        return str(self.status.get("cluster_id") or "")
-
-    @property
-    def sequences(self) -> bool:
-        return bool(self.status.get("sequencer_active"))
-
-    @property
-    def is_shadowing(self) -> bool:
-        return bool((self.status.get("shadow") or {}).get("mode", "off") != "off")
-
-    @property
-    def head(self) -> int:
-        return int((self.status.get("unsafe_head") or {}).get("number", 0))
-
-    @property
-    def is_stopped(self) -> bool:
-        """Whether an operator has run `stop` or `node stop` there."""
-        return bool(self.status.get("stopped")) or any(child["name"] == "op-node" and child["state"] == "down"
-                                                       for child in self.status.get("children", []))
-
-    @property
-    def is_well(self) -> bool:
-        return self.reason in ("ready", "witness", "replica", "paused", "drained", "held_down")
+        return self.is_new or (bool(self.facts.initial_members) and not self.has_cluster)
 
     @property
     def has_keys(self) -> bool:
@@ -189,7 +185,7 @@ def read_sections(path: pathlib.Path) -> list[Host]:
         section = sections[-1]
         name, value = split_entry(line)
         known = {*ANSWERS, *EXECUTION_SETTINGS, "NODE_ENV_FILE",
-                 *(("ADDRESS", "SSH", "ROLE") if section.name else ("KEYS", "SSH_OPTIONS"))}
+                 *(("ADDRESS", "SSH", "ROLE", *OLD_SETTINGS) if section.name else ("KEYS", "SSH_OPTIONS"))}
         if heading := re.fullmatch(r"\[\s*([^\s@/=,\]]+)\s*\]([#;].*)?", line):
             if any(other.name == heading[1] for other in sections):
                 raise Failure(f"{where}: {heading[1]} is listed twice")
@@ -201,7 +197,7 @@ def read_sections(path: pathlib.Path) -> list[Host]:
                           "Does the line before it lack a backslash?")
         elif name == "SET":
             section.settings.append(value)
-        elif name in section.values or name in section.variables:
+        elif name in section.variables or (name in section.values and name != "NODE_ENV_FILE"):
             raise Failure(f"{where}: {name} is given twice")
         elif name.startswith(NODE_PREFIXES):
             section.variables[name] = value
@@ -247,6 +243,24 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
                 host.warnings.add(f"{name} contradicts SET={flag}, which takes precedence: remove one of them")
 
 
+def check_old_units(host: Host) -> None:
+    if not host.old_units:
+        if given := [name for name in OLD_SETTINGS if host.values.get(name)]:
+            raise Failure(f"{host.name} has {given[0]}, but no OLD_UNITS")
+        return
+    if host.role != "sequencer":
+        raise Failure(f"{host.name} has OLD_UNITS, which are those of a single sequencer: remove its ROLE")
+    if not host.values.get("NODE_COMMAND"):
+        raise Failure(f"{host.name} has OLD_UNITS, but no NODE_COMMAND to replace them")
+    if ours := [unit for unit in host.old_units if re.fullmatch(r"op-(conductor|execution)(\.service)?", unit)]:
+        raise Failure(f"deploy needs the unit name {ours[0]} on {host.name} for itself: rename that unit first")
+    if not all(re.fullmatch(r"\w[\w@.:-]*", unit) for unit in host.old_units):
+        raise Failure(f"the OLD_UNITS of {host.name} must be names of systemd units, separated by spaces")
+    data = host.values.get("OLD_DATA", "")
+    if data and not (re.fullmatch(r"(/[\w.+-]+)+/?", data) and host.values.get("EXECUTION_COMMAND")):
+        raise Failure(f"the OLD_DATA of {host.name} needs an EXECUTION_COMMAND, and must be a whole, plain path")
+
+
 def make_replica(host: Host, common: Host, own: Host) -> None:
     """What the section for all hosts says about op-node is meant for sequencers, and may hold their key."""
     if common.setting("node.command") or common.values.get("NODE_COMMAND"):
@@ -286,11 +300,6 @@ def check_list_fits_replicas(hosts: list[Host], path: pathlib.Path) -> None:
         for flag in VOTER_FLAGS:
             if names := replicas.intersection(parse_members(host.setting(flag) or "")):
                 raise Failure(f"{min(names)} is a replica, which never votes: remove it from SET={flag}")
-
-
-def parse_members(text: str) -> dict[str, str]:
-    """Returns the addresses by name, from a list like that of --raft.initial-members."""
-    return dict(entry.partition("=")[::2] for entry in text.replace(",", " ").split())
 
 
 def find_mistake_in_address(address: str) -> str:
@@ -333,6 +342,7 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
         if any(other.address == host.address for other in hosts):
             raise Failure(f"two hosts have the address {host.address}")
         check_contradictions(host, common, own)
+        check_old_units(host)
         if host.role == "witness":
             for name in ("NODE_COMMAND", *EXECUTION_SETTINGS):
                 host.values.pop(name, None)
@@ -342,16 +352,22 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
             make_replica(host, common, own)
         hosts.append(host)
     check_list_fits_replicas(hosts, path)
+    if sum(bool(host.old_units) for host in hosts) > 1:
+        raise Failure(f"several hosts in {path} have OLD_UNITS, but a chain has only one single sequencer")
     return hosts
 
 
 def read_env_files(host: Host) -> None:
-    listed = set(host.variables)
+    listed, empty_files = set(host.variables), []
     for path in host.env_files:
-        for where, line in read_lines(path):
+        lines = read_lines(path)
+        empty_files += [] if lines else [path.name]
+        for where, line in lines:
             name, value = split_entry(re.sub(r"^export\s+", "", line))
             if not name.startswith(NODE_PREFIXES):
                 raise Failure(f"{where} is not a variable of op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY")
+            if re.fullmatch("<[A-Z0-9_]+>", value):
+                raise Failure(f"{where} still has the placeholder {value}: replace it with the real value")
             if name in listed:
                 raise Failure(f"{where}: {name} is also in the list of hosts: remove one of them")
             host.variables[name] = value
@@ -359,7 +375,7 @@ def read_env_files(host: Host) -> None:
         host.variables = dict.fromkeys(host.variables, "")
     elif host.role == "replica":
         check_replica_secrets(host)
-    elif host.env_files and set(host.variables) == listed:
-        host.warnings.add("NODE_ENV_FILE sets no variable. Is the sequencer key missing?")
+    elif empty_files and not any(name.endswith("_SEQUENCER_KEY") for name in host.variables):
+        host.warnings.add(f"NODE_ENV_FILE sets no variable in {empty_files[0]}. Is the sequencer key missing?")
     elif any(name.endswith("_SEQUENCER_KEY") and not value for name, value in host.variables.items()):
         host.warnings.add("the sequencer key is empty, which deletes it from the host")

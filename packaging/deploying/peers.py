@@ -5,6 +5,7 @@ added, and the list can name a host before it has been set up.
 """
 from __future__ import annotations
 
+import dataclasses
 import functools
 import hmac
 import ipaddress
@@ -28,6 +29,33 @@ def derive_secret(seed: bytes, host: Host, purpose: str) -> str:
     """Returns 64 hex digits, which are a valid private key too. A change here would replace every host's keys."""
     digest = hmac.new(seed, f"{purpose}/{host.name}".encode(), "sha256").digest()
     return f"{int.from_bytes(digest, 'big') % (ORDER - 1) + 1:064x}"
+
+
+@dataclasses.dataclass
+class Secrets:
+    """The secrets of all hosts, for the purposes "engine", "node" and "execution"."""
+    seed: bytes = dataclasses.field(repr=False)
+    # Secrets that hosts have from another seed, by name and purpose.
+    installed: dict[tuple[str, str], str] = dataclasses.field(default_factory=dict, repr=False)
+    uses_installed: bool = True
+    lists_both: bool = False  # During a rotation, the peers know a host by its installed and by its derived key.
+
+    def own(self, host: Host, purpose: str) -> str:
+        derived = derive_secret(self.seed, host, purpose)
+        return self.installed.get((host.name, purpose), derived) if self.uses_installed else derived
+
+    def listed(self, host: Host, purpose: str) -> list[str]:
+        if not self.lists_both:
+            return [self.own(host, purpose)]
+        derived = derive_secret(self.seed, host, purpose)
+        return list(dict.fromkeys([self.installed.get((host.name, purpose), derived), derived]))
+
+
+def plan_rotation(seed: bytes, old: dict[tuple[str, str], str]) -> dict[str, Secrets]:
+    """A host whose key has changed is a stranger to its peers, so they learn the new key one round earlier."""
+    return {"the peers learn the new keys": Secrets(seed, old, lists_both=True),
+            "the hosts use the new keys": Secrets(seed, old, uses_installed=False, lists_both=True),
+            "the peers forget the old keys": Secrets(seed)}
 
 
 def add_points(a: Point, b: Point) -> Point:
@@ -56,17 +84,17 @@ def peer_id(private_key: str) -> str:
     return BASE58[0] + digits  # for the leading zero byte
 
 
-def node_address(seed: bytes, host: Host) -> str:
+def node_address(key: str, host: Host) -> str:
     name = host.network_name.strip("[]")
     try:
         protocol = f"ip{ipaddress.ip_address(name).version}"
     except ValueError:
         protocol = "dns"
-    return f"/{protocol}/{name}/tcp/{NODE_PORT}/p2p/{peer_id(derive_secret(seed, host, 'node'))}"
+    return f"/{protocol}/{name}/tcp/{NODE_PORT}/p2p/{peer_id(key)}"
 
 
-def execution_address(seed: bytes, host: Host) -> str:
-    x, y = public_key(derive_secret(seed, host, "execution"))
+def execution_address(key: str, host: Host) -> str:
+    x, y = public_key(key)
     return f"enode://{x:064x}{y:064x}@{host.network_name}:{EXECUTION_PORT}"
 
 
@@ -75,12 +103,14 @@ def find_keyed(hosts: list[Host], command: str) -> list[Host]:
     return sorted((host for host in hosts if "{p2p-key}" in host.values.get(command, "")), key=lambda host: host.name)
 
 
-def list_node_peers(seed: bytes, host: Host, hosts: list[Host]) -> list[str]:
+def list_node_peers(secrets: Secrets, host: Host, hosts: list[Host]) -> list[str]:
     """Sequencers list the replicas too: after a sequencer's restart, a replica may take a minute to dial it again."""
-    return [node_address(seed, other) for other in find_keyed(hosts, "NODE_COMMAND") if other is not host]
+    return [node_address(key, other) for other in find_keyed(hosts, "NODE_COMMAND") if other is not host
+            for key in secrets.listed(other, "node")]
 
 
-def list_execution_peers(seed: bytes, host: Host, hosts: list[Host]) -> list[str]:
+def list_execution_peers(secrets: Secrets, host: Host, hosts: list[Host]) -> list[str]:
     """These peers share the transaction pool, which must not reach the replicas."""
-    return [execution_address(seed, other) for other in find_keyed(hosts, "EXECUTION_COMMAND")
-            if other is not host and "replica" not in (host.role, other.role)]
+    return [execution_address(key, other) for other in find_keyed(hosts, "EXECUTION_COMMAND")
+            if other is not host and "replica" not in (host.role, other.role)
+            for key in secrets.listed(other, "execution")]

@@ -4,7 +4,8 @@ from __future__ import annotations
 import pathlib
 
 from deploying import peers, rules
-from deploying.hosts import Host, is_true
+from deploying.facts import is_true
+from deploying.hosts import Host
 
 
 def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
@@ -17,26 +18,30 @@ def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
     if rules.find_observer(hosts) and (host.is_new or host.name not in members):
         lines.append("would add it to the cluster")
     programs = ["op-conductor"]
-    if host.node_command or (host.manages_node and host.setting("node.command") is None):
+    if host.node_command or (host.status.manages_node and host.setting("node.command") is None):
         programs.append("op-node")
     if host.changes_service:
         lines.append("would write: /etc/systemd/system/op-execution.service")
+    if host.restarts_service:
         programs.append("the execution client")
+    if host.has_old_units and not host.keeps_units and not host.is_new:
+        lines.append(f"would stop and disable: {', '.join(host.old_units)}")
     if host.is_new:
         return [*lines, f"would start: {', '.join(programs)}"]
     if host.needs_restart or rules.will_have_stale_list(host, hosts):
-        return [*lines, f"would restart: {', '.join(programs)}{', after handing leadership over' * host.sequences}"]
-    return [*lines, "would reload, and restart nothing" if host.changes else "would change nothing"]
+        hands_over = host.status.sequences and not host.is_single_sequencer
+        return [*lines, f"would restart: {', '.join(programs)}{', after handing leadership over' * hands_over}"]
+    return [*lines, "would reload, and restart nothing" if host.plan.variables else "would change nothing"]
 
 
 def describe_ports(host: Host) -> list[tuple[str, str]]:
     """Returns each port, and who must reach it."""
     is_replica, may_sequence = host.role == "replica", host.role in ("sequencer", "standby")
     ports = [(host.address.rpartition(":")[2], "the other hosts"),
-             (host.running("rpc.port") or "8547",
+             (host.facts.running.get("rpc.port") or "8547",
               f"the other hosts{', op-batcher, load balancers' * may_sequence} and operators")]
-    if is_true(host.running("metrics.enabled")):
-        ports.append((host.running("metrics.port"), "Prometheus"))
+    if is_true(host.facts.running.get("metrics.enabled")):
+        ports.append((host.facts.running["metrics.port"], "Prometheus"))
     if peers.find_keyed([host], "NODE_COMMAND"):
         ports.append((str(peers.NODE_PORT), "the other hosts and your RPC nodes"))
     if peers.find_keyed([host], "EXECUTION_COMMAND"):
@@ -46,28 +51,30 @@ def describe_ports(host: Host) -> list[tuple[str, str]]:
     return ports
 
 
-def describe_connections(hosts: list[Host], seed: bytes) -> list[str]:
+def describe_connections(hosts: list[Host], secrets: peers.Secrets) -> list[str]:
     """It has no token, because this output often ends up in a log."""
     like = next(host for host in hosts if not host.ssh_error)
 
     def url(host: Host) -> str:
         known = like if host.ssh_error else host
-        scheme = "https" if known.running("rpc.tls.cert") else "http"
-        login = "any:TOKEN@" if "jwt.hex" in known.facts else ""
-        return f"{scheme}://{login}{host.network_name}:{known.running('rpc.port') or 8547}"
+        scheme = "https" if known.facts.running.get("rpc.tls.cert") else "http"
+        login = "any:TOKEN@" if "jwt.hex" in known.facts.key_digests else ""
+        return f"{scheme}://{login}{host.network_name}:{known.facts.running.get('rpc.port') or 8547}"
 
     urls = ",".join(url(host) for host in hosts if host.role in ("sequencer", "standby"))
     of_token = " (sudo conductorctl token batcher prints TOKEN)" if "TOKEN" in urls else ""
     lines = [f"op-batcher needs these flags{of_token}", f"    --rollup-rpc={urls}", f"    --l2-eth-rpc={urls}"]
-    if targets := [f"{host.network_name}:{known.running('metrics.port')}" for host in hosts
-                   if is_true((known := like if host.ssh_error else host).running("metrics.enabled"))]:
+    if targets := [f"{host.network_name}:{known.facts.running.get('metrics.port')}" for host in hosts
+                   if is_true((known := like if host.ssh_error else host).facts.running.get("metrics.enabled"))]:
         lines += ["Prometheus needs these targets", f"    {targets}"]
     replicas = [host for host in hosts if host.role == "replica"]
     if keyed := peers.find_keyed(replicas, "EXECUTION_COMMAND"):
         lines += ["your RPC nodes' execution clients need these peers",
-                  *(f"    {peers.execution_address(seed, host)}" for host in keyed)]
+                  *(f"    {peers.execution_address(secrets.own(host, 'execution'), host)}" for host in keyed)]
     if keyed := peers.find_keyed(hosts, "NODE_COMMAND"):
-        lines += ["their op-nodes get gossip from these", *(f"    {peers.node_address(seed, host)}" for host in keyed)]
+        lines += ["their op-nodes get gossip from these",
+                  *(f"    {peers.node_address(secrets.own(host, 'node'), host)}" for host in keyed
+                    if not host.keeps_units)]
     names: dict[tuple[str, str], list[str]] = {}
     for host in hosts:
         for port in describe_ports(host):

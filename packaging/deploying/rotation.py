@@ -19,8 +19,9 @@ from typing import Callable, Dict
 from deploying import rules
 from deploying.files import NEW_CA, NEW_SECRET, write_private
 from deploying.hosts import Host
-from deploying.ssh import RemoteFailure, call_on_host
-from deploying.steps import Job, say
+from deploying.job import Job
+from deploying.output import say
+from deploying.ssh import RemoteFailure
 from deploying.syntax import MANUAL, Failure
 
 SECRET, CA, CERT, KEY = "RPC_JWT_SECRET", "CONSENSUS_TLS_CA", "CONSENSUS_TLS_CERT", "CONSENSUS_TLS_KEY"
@@ -52,7 +53,7 @@ def choose_hosts(job: Job) -> list[Host]:
 def read_files(job: Job, hosts: list[Host], needed: str, *more: str) -> dict[Host, Files]:
     present = {}
     for host in hosts:
-        said = call_on_host(host, job.release.reader, "print_key_files", needed, *more)
+        said = job.remote.read(host, "print_key_files", needed, *more)
         present[host] = {name: base64.b64decode(text).decode(errors="replace")
                          for name, text in re.findall(r"^([A-Z_]+)=(\S*)$", said, re.M)}
         if needed not in present[host]:
@@ -65,8 +66,8 @@ def roll_out(job: Job, present: dict[Host, Files], what: str, choose: Callable[[
     """It also reloads a host that has the files already, because an interrupted run may not have."""
     for host, files in present.items():
         new = choose(host, files)
-        call_on_host(host, job.release.reader, "put_key_files",
-                     *(f"{name}={base64.b64encode(text.encode()).decode()}" for name, text in new.items()))
+        job.remote.change(host, "put_key_files",
+                          *(f"{name}={base64.b64encode(text.encode()).decode()}" for name, text in new.items()))
         files.update(new)
         say(f"{host.name}: {what}")
 
@@ -114,7 +115,7 @@ def revoke_old_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
     if not rotating and not new:
         raise Failure("the hosts have only one secret, so nothing was revoked: first run this with --rotate-secret")
     for host in [] if job.force else rotating:  # An unmanaged op-node with an old token could not commit.
-        if callers := re.findall(r"^caller=(.*)", call_on_host(host, job.release.reader, "find_old_tokens"), re.M):
+        if callers := re.findall(r"^caller=(.*)", job.remote.read(host, "find_old_tokens"), re.M):
             raise Failure(f"{callers[0]} on {host.name} still has an old token: restart it with the new one, "
                           "or revoke it anyway with --force")
     kept = as_file(*signing)
@@ -201,7 +202,7 @@ def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
 
     def trust_both(host: Host, files: Files) -> Files:
         # New files make a host reconnect. With an expired certificate, it would stay cut off until the next step.
-        has_expired = 0 < host.status.get("certificate_expires_s", 0) <= time.time()
+        has_expired = 0 < host.status.certificate_expires_s <= time.time()
         both = files[CA] if new in files[CA] else f"{files[CA].rstrip()}\n{new}"
         return {CA: both, **(issued[host] if has_expired else {})}
 

@@ -8,13 +8,12 @@ from __future__ import annotations
 import dataclasses
 import re
 
-from deploying.hosts import Host, parse_members
+from deploying.hosts import Host
 from deploying.syntax import MANUAL
 
-VOTER = 0
-CONTACT_MS = 2000  # Defines "reachable" for releases whose status lacks that field.
 DISK_HANG_MS = 10_000  # Releases before 0.5.0 call a member with such a write "ready".
 LOG_LAG_MS = 10_000  # The readiness reason does not show the lag of a member that is also paused or unhealthy.
+SYNCED_BLOCKS = 10  # The hosts are asked at slightly different times.
 OLDER_THAN_REPLICAS = re.compile(r"(?<![\d.])0\.[1-4]\.\d")  # in a version, or in the name of a package
 
 
@@ -35,8 +34,8 @@ def find_observer(hosts: list[Host]) -> Host | None:
     """Returns the host with the best view of the cluster: the leader, or a follower if ssh cannot reach the leader."""
     informed = [host for host in hosts if host.leader]
     # A new host that was started with --raft.bootstrap by mistake leads too, and its term may be the highest.
-    established = [host for host in informed if host.cluster_id or len(host.status["servers"]) > 1]
-    informed = sorted(established or informed, key=lambda host: (host.status.get("term", 0), host.leader == host.name))
+    established = [host for host in informed if host.status.cluster_id or len(host.status.servers) > 1]
+    informed = sorted(established or informed, key=lambda host: (host.status.term, host.leads))
     return informed[-1] if informed else None
 
 
@@ -46,28 +45,32 @@ def find_members(hosts: list[Host], replicas: bool = False) -> dict[str, Member]
     if observer is None:
         return {}
     members = {}
-    for server in observer.status["servers"]:
+    for server in observer.status.servers:
         # The list counts too, because below feature level 7 a new leader does not know the role of a dead member.
-        has_role = server.get("replica", False) or server["id"] in observer.listed_replicas
-        if (has_role and server["suffrage"] != VOTER) != replicas:
+        has_role = server.is_replica or server.name in observer.listed_replicas
+        if (has_role and not server.is_voter) != replicas:
             continue
-        age_ms = server.get("contact_age_ms")
-        is_heard = server.get("connected", True) and age_ms is not None and age_ms < CONTACT_MS
-        is_alive = server["id"] == observer.name or server.get("reachable", is_heard)
-        report = server.get("record") or {}
-        failover = report.get("failover") or {}
-        members[server["id"]] = Member(server["addr"], server["suffrage"] == VOTER, is_alive,
-                                       sequences=is_alive and bool(report.get("sequencing")),
-                                       disk_hangs=(report.get("disk_ms") or 0) >= DISK_HANG_MS,
-                                       log_lags=server.get("log_lag_ms", 0) > LOG_LAG_MS,
-                                       gossip=failover.get("gossip", ""),
-                                       published_nothing=bool(failover.get("unpublished")),
-                                       version=server.get("version", ""))
+        is_alive = server.name == observer.name or server.is_reachable
+        members[server.name] = Member(server.address, server.is_voter, is_alive,
+                                      sequences=is_alive and server.sequences,
+                                      disk_hangs=server.disk_ms >= DISK_HANG_MS,
+                                      log_lags=server.log_lag_ms > LOG_LAG_MS, gossip=server.gossip,
+                                      published_nothing=server.published_nothing, version=server.version)
     return members
 
 
 def is_sequencing(hosts: list[Host]) -> bool:
-    return any(host.sequences for host in hosts) or any(member.sequences for member in find_members(hosts).values())
+    return any(host.status.sequences for host in hosts) or any(
+        member.sequences for member in find_members(hosts).values())
+
+
+def has_block(hosts: list[Host]) -> bool:
+    """Whether the cluster has committed one."""
+    return any(host.status.consensus_head is not None for host in hosts)
+
+
+def find_single_sequencer(hosts: list[Host]) -> Host | None:
+    return next((host for host in hosts if host.is_single_sequencer), None)
 
 
 def find_unlisted(hosts: list[Host], is_alive: bool, replicas: bool = False) -> list[str]:
@@ -79,7 +82,7 @@ def find_unlisted(hosts: list[Host], is_alive: bool, replicas: bool = False) -> 
 def obstacle_to_replace(host: Host, member: Member | None) -> str:
     if not member or not member.is_alive or host.leader or host.ssh_error:
         return ""
-    if member.address != host.address or (host.is_new and not host.status):
+    if member.address != host.address or (host.is_new and not host.status.has_answered):
         return (f"{host.name} is running at {member.address}, but the list names another machine: check its "
                 "ADDRESS and SSH. To replace a running member, stop its conductor first")
     return ""
@@ -112,7 +115,8 @@ def has_other_ports(hosts: list[Host]) -> bool:
     """Whether the list gives every running member other ports, as that of a second cluster on these hosts must."""
     members = find_members(hosts)
     differs = [members[host.name].address.rpartition(":")[2] != host.address.rpartition(":")[2] and
-               "OP_CONDUCTOR_RPC_PORT" in host.changes for host in hosts if host.leader and host.name in members]
+               "OP_CONDUCTOR_RPC_PORT" in host.plan.variables for host in hosts
+               if host.leader and host.name in members]
     return bool(differs) and all(differs)
 
 
@@ -137,7 +141,7 @@ def obstacle_to_roles(hosts: list[Host], replicas: list[Host]) -> str:
 
 def find_old_voters(hosts: list[Host]) -> list[str]:
     """Returns the voters whose release would take a replica for a standby, and might promote it."""
-    own = {host.name: host.status.get("version") for host in hosts}
+    own = {host.name: host.status.version for host in hosts}
     versions = {name: own.get(name) or member.version for name, member in find_members(hosts).items()
                 if member.is_voter and (member.is_alive or member.version)}
     return sorted(name for name, version in versions.items() if not version or OLDER_THAN_REPLICAS.search(version))
@@ -160,34 +164,43 @@ def first_list(host: Host, hosts: list[Host]) -> str:
 
 def maintains_list(host: Host) -> bool:
     """Whether deploy keeps the host's --raft.initial-members up to date. Otherwise the operator does."""
-    return not host.facts.get("optional") and host.setting("raft.initial-members") is None
+    return not host.facts.has_optional_members and host.setting("raft.initial-members") is None
 
 
-def has_stale_list(host: Host, hosts: list[Host]) -> bool:
+def has_wrong_address(host: Host, hosts: list[Host]) -> bool:
     """Whether its --raft.initial-members has the old address of a replaced member, or a former voter that is a replica.
 
     If the old machine returned while the new one restarts, this host as the leader would give it the seat back.
     """
-    if not maintains_list(host):
-        return False
-    members = find_members(hosts)
-    listed = parse_members(host.facts.get("list", ""))
+    members, listed = find_members(hosts), host.facts.initial_members if maintains_list(host) else {}
     return bool(host.listed_replicas.intersection(listed)) or any(
         name in members and members[name].is_alive and members[name].address != address
         for name, address in listed.items())
 
 
+def find_removed(host: Host, hosts: list[Host]) -> list[str]:
+    """Returns the former members in its --raft.initial-members. As the leader, it would add one that has no storage."""
+    members, listed = find_members(hosts), host.facts.initial_members if maintains_list(host) else {}
+    known = {*members, *(other.name for other in hosts), *host.listed_replicas}
+    return [name for name in listed if members and name not in known]
+
+
+def has_stale_list(host: Host, hosts: list[Host]) -> bool:
+    return has_wrong_address(host, hosts) or (bool(find_removed(host, hosts)) and not is_irreplaceable(host, hosts))
+
+
 def will_have_stale_list(host: Host, hosts: list[Host]) -> bool:
-    """Like has_stale_list, but for the time after the new hosts have replaced the dead members of their names."""
-    listed = parse_members(host.facts.get("list", "")) if maintains_list(host) else {}
+    """Like has_stale_list, but for the time after the new hosts have replaced the dead members."""
+    listed = host.facts.initial_members if maintains_list(host) else {}
     return has_stale_list(host, hosts) or any(
-        other.is_new and listed.get(other.name, other.address) != other.address for other in hosts)
+        other.is_new and (listed.get(other.name, other.address) != other.address or
+                          find_predecessor(other, hosts) in listed) for other in hosts)
 
 
 def must_join(host: Host, members: dict[str, Member]) -> bool:
     """A host that changes its role joins only after its restart, so that the leader learns the new one."""
-    has_role = bool(host.status) and bool(host.status.get("replica")) == (host.role == "replica")
-    return has_role and (host.name not in members or not (members[host.name].is_alive or host.cluster_id))
+    has_role = host.status.has_answered and host.status.is_replica == (host.role == "replica")
+    return has_role and (host.name not in members or not (members[host.name].is_alive or host.status.cluster_id))
 
 
 def find_joiners(hosts: list[Host]) -> list[Host]:
@@ -209,7 +222,7 @@ def joins_as_voter(host: Host, hosts: list[Host]) -> bool:
     """The list sets only the number of voters. If a standby has taken a seat, the new host becomes the standby."""
     members = find_members(hosts)
     seated = [other for other in hosts if other.name in members and
-              (members[other.name].is_voter or other.status.get("outside_reason") == "catching_up")]
+              (members[other.name].is_voter or other.status.outside_reason == "catching_up")]
     return host in seated or len(seated) < sum(other.role != "standby" for other in hosts)
 
 
@@ -220,7 +233,7 @@ def choose_next(left: list[Host], hosts: list[Host]) -> Host:
     members = find_members(hosts)
     voters = [name for name, member in members.items() if member.is_voter]
     silent = [name for name, member in members.items() if member.published_nothing]
-    return min(left, key=lambda host: (host.is_shadowing and host.sequences, host.is_well, host.leader == host.name,
+    return min(left, key=lambda host: (host.status.is_shadowing and host.status.sequences, host.is_well, host.leads,
                                        host.name in voters, host.reason != "held_down", host.name not in silent))
 
 
@@ -229,9 +242,19 @@ def find_successors(host: Host, hosts: list[Host]) -> list[str]:
     return [other.name for other in hosts if other is not host and other.reason == "ready" and other.name in voters]
 
 
+def is_irreplaceable(host: Host, hosts: list[Host]) -> bool:
+    """Whether the cluster is too small to do without the host, even when every member is well."""
+    voters = [name for name, member in find_members(hosts).items() if member.is_voter]
+    witnesses = [other.name for other in hosts if other.role == "witness"]
+    return host.name in voters and (len(voters) < 3 or set(voters) <= {host.name, *witnesses})
+
+
 def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
+    """tests/unit/rpcd/ctl/restart_cases.txt compares this with the rolling restart and the rollout guard."""
     members = find_members(hosts)
-    if host.is_shadowing and host.sequences:
+    if find_single_sequencer(hosts) and not (host.is_single_sequencer and host.status.manages_node):
+        return ""  # The chain does not depend on the cluster yet.
+    if host.status.is_shadowing and host.status.sequences:
         return f"the Go op-conductor sequences there. Transfer its leadership ({MANUAL}/migrate.md)"
     if not members:  # If there has been no leader all along, the new settings may be the cure.
         return "there is no leader" if had_leader else ""
@@ -244,23 +267,49 @@ def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
             continue
         # If this host is unwell too, the new settings may be the cure for both. Then only the vote counts.
         if not (other.is_well if host.is_well else other.leader):
-            return f"{other.name} is not ready: {other.reason}"
+            return f"{other.name} {describe_sync(other, hosts) or f'is not ready: {other.condition}'}"
     voters = {name for name, member in members.items() if member.is_voter}
     dead = {name for name in voters if not members[name].is_alive or members[name].disk_hangs or members[name].log_lags}
     if (dead or is_sequencing(hosts)) and 2 * len(voters - dead - {host.name}) <= len(voters):
         return "the other voters are no majority" + (f" without {' and '.join(sorted(dead))}" if dead else "")
-    # Beside a voter in hold-down, the last ready voter may be the only one that can sequence.
-    is_needed = host.name in voters and host.reason == "ready" and any(other.reason == "held_down" for other in hosts)
-    if (host.sequences or is_needed) and not find_successors(host, hosts):
+    # The last ready voter is the only failover target. Without a sequencer, it is the only hope beside a hold-down.
+    is_needed = host.name in voters and host.reason == "ready" and (
+        is_sequencing(hosts) or any(other.reason == "held_down" for other in hosts))
+    if (host.status.sequences or is_needed) and not find_successors(host, hosts):
         return "no other member can take over"
     return ""
+
+
+# ---- the outcome ----
+
+def rate(host: Host) -> tuple[bool, bool, bool]:
+    """Returns how far the host is up, in a form that can be compared."""
+    return host.status.has_answered, host.has_node or host.facts.is_witness, host.is_well
+
+
+def find_top(hosts: list[Host]) -> int:
+    """Returns the number of the chain's newest block. Before the switch, only the single sequencer's op-node has it."""
+    return max((host.status.consensus_head or host.status.node_head or 0 for host in hosts), default=0)
+
+
+def is_behind(host: Host, hosts: list[Host]) -> bool:
+    return host.role != "witness" and (host.status.node_head or 0) + SYNCED_BLOCKS < find_top(hosts)
+
+
+def describe_sync(host: Host, hosts: list[Host]) -> str:
+    """Returns the progress of a host that is far behind the others and catches up, or ""."""
+    head, target = host.status.node_head or 0, find_top(hosts)
+    has_risen = host.first_head is not None and head > host.first_head
+    if not host.has_node or not is_behind(host, hosts) or not (has_risen or host.status.is_syncing):
+        return ""
+    return f"is still syncing, at block {head} of {target} ({100 * head // target} %)"
 
 
 def obstacle_to_finish(hosts: list[Host], must_sequence: bool) -> str:
     reached = [host for host in hosts if not host.ssh_error]
     for host in reached:
-        if not host.leader or host.status.get("outside"):
-            return f"{host.name}: {host.status.get('outside') or host.reason}"
-        if host.cluster_id != reached[0].cluster_id:
+        if not host.leader or host.status.outside:
+            return f"{host.name}: {host.status.outside or host.reason}"
+        if host.status.cluster_id != reached[0].status.cluster_id:
             return f"{host.name} and {reached[0].name} are in different clusters"
     return "nobody sequences" if must_sequence and not is_sequencing(hosts) else ""

@@ -4,7 +4,7 @@
 ID='' CONSENSUS_ADDR='' CONSENSUS_PORT='' RPC_PORT='' NODE_RPC='' EXECUTION_RPC='' NODE_COMMAND='' MIN_PEER_COUNT=''
 MEMBERS='' KEYS='' L1_RPC='' NODE_ENV_FILE=''
 INVITED='' TLS_CA='' TLS_CERT='' TLS_KEY='' RPC_SECRET='' SHA256='' # from an invitation
-mode='' join='' deb='' rpm='' yes=0 upgrade=0 keep=0 may_restart=1 wait_s=60 settings='' node_variables=''
+mode='' join='' deb='' rpm='' yes=0 upgrade=0 keep=0 may_restart=1 wait_s=60 plan='' is_brief=0 settings='' node_variables=''
 NEWLINE='
 '
 
@@ -222,6 +222,8 @@ read_arguments() {
             --keep) keep=1 ;;
             --no-restart) may_restart=0 ;;
             --dry-run) ;; # known already
+            --plan) need "$@"; plan=$2; shift ;;
+            --brief) is_brief=1 ;;
             --yes) yes=1 ;;
             -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a space (see --help)" ;;
             -*) die "unknown option '${1%%[[:space:]]*}' (see --help)" ;;
@@ -246,6 +248,10 @@ read_arguments() {
         read_invitation < "$join"
     fi
     case $wait_s in ''|0?*|*[!0-9]*) die "--wait $wait_s is not a number of seconds" ;; esac
+    if [ -n "$plan" ]; then
+        [ $dry -eq 1 ] || die "--plan needs --dry-run"
+        (: > "$plan") 2> /dev/null || die "--plan $plan cannot be written"
+    fi
     [ -z "$deb" ] || [ -z "$rpm" ] || die "--deb and --rpm cannot be combined"
     [ -z "$deb" ] || [ -r "$deb" ] || refuse_value "$deb" "--deb $deb cannot be read"
     [ -z "$rpm" ] || [ -r "$rpm" ] || refuse_value "$rpm" "--rpm $rpm cannot be read"

@@ -114,9 +114,12 @@ show_draft() {
         [ "$value" != "$(find_entry "$env_file" "$name")" ] || continue # A later setting has restored the value.
         if is_node_variable "$name"; then value=${value:+(hidden)}; else value=$(shown "${value#=}"); fi
         printf 'would set: %s=%s\n' "$(whole_name "$name")" "$value"
+        plan_step set "$(whole_name "$name")"
     done
     for name in $drafted; do
-        [ "$name" = op-conductor.env ] || is_same_file "$draft/$name" "$etc/$name" || printf 'would write: %s\n' "$etc/$name"
+        if [ "$name" = op-conductor.env ] || is_same_file "$draft/$name" "$etc/$name"; then continue; fi
+        printf 'would write: %s\n' "$etc/$name"
+        plan_step write "$etc/$name"
     done
 }
 apply_draft() {

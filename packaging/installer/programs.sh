@@ -201,7 +201,7 @@ replace_programs() {
     if is_going_to_first_release || { is_first_unit "$unit_file" && ! is_first_package; }; then
         say "the installed release and this one cannot share a cluster: replace it on the other nodes now, too"
     fi
-    if [ $dry -eq 1 ]; then say "would install op-conductor${before:+ in place of $before}"; return; fi
+    if [ $dry -eq 1 ]; then say "would install op-conductor${before:+ in place of $before}"; plan_step install; return; fi
     [ $was_active -eq 0 ] || say "replacing the programs (the running conductor hands leadership over first)"
     quietly keep_old_programs && { [ "${before:+$owner}" != dpkg ] || quietly keep_old_package; } || return
     replaced=1

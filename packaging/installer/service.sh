@@ -222,6 +222,13 @@ has_come_up() {
         [ "$grade" -eq 2 ] || [ "$health" = ok ] || [ "$(configured RAFT_WITNESS)" = true ]
     fi
 }
+head_of() { printf '%s\n' "$status" | tr -d ' \t\n' | sed 's/"servers":.*//' | sed -n 's/.*"'"$1"'":{"number":\([0-9]*\).*/\1/p'; }
+# Sets $problem if op-node is behind, and has come closer since FIRST.
+explain_sync() { # explain_sync FIRST
+    head=$(head_of node_head) target=$(head_of unsafe_head)
+    [ "${head:-0}" -lt "${target:-0}" ] && { [ "${head:-0}" -gt "${1:-$head}" ] || [ "$(text_of el_syncing)" = true ]; } || return 0
+    problem="$ID is still syncing after $wait_s s, at block ${head:-0} of $target. --wait waits longer, and a snapshot is faster"
+}
 wait_for_node() {
     if [ $is_new -eq 1 ] && [ -n "$(configured SHADOW_GO_RPC)" ]; then
         say "$ID runs, and leaves op-node to the Go op-conductor. Continue with /usr/share/doc/op-conductor/migrate.md"
@@ -229,19 +236,24 @@ wait_for_node() {
         return
     fi
     if [ $is_new -eq 1 ] && [ -z "$NODE_COMMAND" ] && [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RAFT_WITNESS)" != true ] && ! is_replica; then
+        look
+        # An op-node that sequences already belongs to a single sequencer, and must not be restarted like this yet.
+        if [ $is_brief -eq 1 ] && [ "$(text_of sequencer_active)" = true ]; then return; fi
         say "$ID runs. op-node takes part when it is started like this (sudo conductorctl token node prints TOKEN):"
         say "    OP_NODE_CONDUCTOR_RPC=http://any:TOKEN@127.0.0.1:$RPC_PORT op-node --sequencer.enabled --sequencer.stopped --rpc.enable-admin --rpc.addr=127.0.0.1 --conductor.enabled ..."
-        look
         return
     fi
+    first_head=''
     until look && has_come_up; do
         check_running
+        first_head=${first_head:-$(head_of node_head)}
         if ! time_left; then
             why=$(text_of outside)
             if [ -z "$why" ] || [ "$grade" -eq 0 ]; then why=$(text_of health_text); fi
             [ "$grade" -gt 0 ] || [ -z "$NODE_COMMAND" ] || reason="op-node does not answer (sudo conductorctl node logs)"
             [ -n "$(text_of id)" ] || [ "$grade" -eq 0 ] || reason="$reason, and it knows no leader"
             problem="$ID is not ready after $wait_s s: $reason${why:+: $why}"
+            explain_sync "$first_head"
             return
         fi
         sleep 0.2
@@ -249,6 +261,7 @@ wait_for_node() {
     if is_replica && [ "$health" = unsafe_lag ]; then reason='a replica whose head is still old'; fi
     [ "$reason" != replica ] || reason='a replica that follows the chain'
     if [ -n "$(text_of id)" ] && ! is_outside; then say "$ID runs and is $reason"; return; fi
+    [ $is_brief -eq 0 ] || return 0
     if is_replica; then say "$ID runs, and waits to be added with: conductorctl add-nonvoter $ID $(own_address)"; return; fi
     why=$(text_of outside)
     say "$ID runs, and waits for the other members${why:+: $why}"
@@ -289,6 +302,6 @@ finish() {
     problem=''
     wait_for_node
     check_running
-    if [ -z "$problem" ] || [ $is_new -eq 1 ]; then name_next_steps; fi
+    if [ $is_brief -eq 0 ] && { [ -z "$problem" ] || [ $is_new -eq 1 ]; }; then name_next_steps; fi
     [ -z "$problem" ] || give_up "$problem"
 }

@@ -1,5 +1,6 @@
 """deploy fills in the clients' commands, and refuses mistakes before it changes a host."""
 import base64
+import itertools
 import json
 import pathlib
 import re
@@ -10,14 +11,17 @@ from unittest import mock
 
 import pytest
 
-from deploying import chain, clients, files, peers, reports, rotation
+from deploying import chain, clients, files, installer_input, peers, reports, rotation
+from deploying.facts import Facts, parse_status
 from deploying.hosts import Failure, Host, check_left_overs, read_env_files, read_hosts
+from deploying.remote import Remote
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "packaging/archive/examples"
 SEED = bytes(32)
 ELF = b"\x7fELF" + bytes(14) + b"\x3e\x00"
 ROLLUP = {"l2_chain_id": 901, "genesis": {"l2": {"hash": "0xaa"}}}
-ADDRESSES = {"HOST_1": "10.0.0.1", "HOST_2": "two.example:50051", "HOST_3": "fd00::3", "HOST_4": "10.0.0.4"}
+ADDRESSES = {"HOST_1": "10.0.0.1", "HOST_2": "two.example:50051", "HOST_3": "fd00::3", "HOST_4": "10.0.0.4",
+             "OLD_NODE_UNIT": "node", "OLD_EXECUTION_UNIT": "reth", "OLD_DATADIR": "/srv/reth"}
 
 
 @pytest.fixture
@@ -28,6 +32,7 @@ def folder(tmp_path):
     for name in ("op-node", "op-reth", "op-geth"):
         (tmp_path / name).write_bytes(ELF + name.encode())
     (tmp_path / "op-node.env").write_text(f"OP_NODE_P2P_SEQUENCER_KEY={'5e' * 32}\n")
+    (tmp_path / "l1.env").write_text(re.sub(r"<\w+>", "http://l1/api-key", (EXAMPLES / "l1.env").read_text()))
     (tmp_path / "rollup.json").write_text(json.dumps(ROLLUP))
     (tmp_path / "genesis.json").write_text(json.dumps({"config": {"chainId": 901, "optimism": {}}}))
     return tmp_path
@@ -44,7 +49,7 @@ def fill(folder, text, seed=SEED, **facts):
     hosts = read_hosts(folder / "cluster.ini")
     for host in hosts:
         read_env_files(host)
-        host.facts = {"machine": "x86_64", **facts}
+        host.facts = Facts(**{"machine": "x86_64", **facts})
         clients.fill_host(host, hosts, folder, seed)
     return hosts
 
@@ -86,14 +91,45 @@ def test_the_examples_connect_the_hosts_as_the_manual_recommends(folder, client)
         assert "{" not in host.node_command + re.search("^ExecStart=.*", host.service, re.M)[0]
     for start in ("/ip4/10.0.0.1/tcp/9222/", "/dns/two.example/tcp/9222/", "/ip6/fd00::3/tcp/9222/"):
         assert start in replica.node_command
-    assert not replica.variables and "--sequencer" not in replica.node_command
+    assert set(replica.variables) == {"OP_NODE_L1_ETH_RPC", "OP_NODE_L1_BEACON"} < set(sequencers[0].variables)
+    assert "--sequencer" not in replica.node_command and "0.0.0.0" not in replica.service
+    assert not any("api-key" in host.node_command or host.warnings for host in hosts)
+
+
+@pytest.mark.parametrize("client", ["op-reth", "op-geth", "from-single-sequencer"])
+def test_the_examples_have_the_flags_of_the_page_on_transactions(folder, client):
+    page = (EXAMPLES.parents[2] / "docs/transactions.md").read_text()
+    block = re.search(rf"### {'op-geth' if client == 'op-geth' else 'op-reth'}\n.*?```\n(.*?)```", page, re.S)[1]
+    words = fill(folder, example(client))[1].service.split()
+    flags = [flag for flag in block.split() if "ENODE" not in flag]
+    assert len(flags) > 3 and set(flags) <= set(words)
+
+
+def test_a_single_sequencer_keeps_its_clients_until_it_is_taken_over(folder):
+    (folder / "cluster.ini").write_text(example("from-single-sequencer"))
+    old = read_hosts(folder / "cluster.ini")[0]
+    read_env_files(old)
+    clients.leave_clients(old, folder)
+    answers = installer_input.write_answers(old, [old], reload_only=False, has_keys=False)
+    assert "SEQUENCER_KEY" not in answers and "NODE_COMMAND=''" in answers and not old.files and not old.service
+    assert "EXECUTION_RPC='http://127.0.0.1:8545'" in answers
+    old = fill(folder, example("from-single-sequencer"))[0]
+    answers = installer_input.write_answers(old, [old], reload_only=False, has_keys=False)
+    assert "SEQUENCER_KEY" in answers and "EXECUTION_RPC='ws://127.0.0.1:8552'" in answers and old.service
+
+
+@pytest.mark.parametrize("word, words", [("--x=$HOME", "shell variable"), ("\u2013x", "typographic"),
+                                         ("--x\xa0--y", "invisible")])
+def test_typing_mistakes_in_the_execution_command(folder, word, words):
+    [warning] = fill(folder, example().replace("--ipcdisable", word))[0].warnings
+    assert words in warning
 
 
 def test_only_what_has_changed_gets_another_path(folder):
     before = fill(folder, example())[0]
     (folder / "op-node").write_bytes(ELF + b"newer")
     clients.read_source.cache_clear()
-    after = fill(folder, example(), files=" ".join(before.files))[0]
+    after = fill(folder, example(), files=list(before.files))[0]
     assert [path.rpartition("/")[2] for path in after.missing_files] == ["op-node"]
     assert after.service == before.service and after.node_command != before.node_command
 
@@ -108,7 +144,7 @@ def test_a_witness_gets_no_client_and_is_nobodys_peer(folder):
     hosts = fill(folder, example().replace("[seq-3]", "[seq-3]\nROLE=witness"))
     assert not (hosts[2].files or hosts[2].service or hosts[2].setting("engine.rpc"))
     assert not any("fd00" in host.node_command + host.service for host in hosts)
-    said = "\n".join(reports.describe_connections(hosts, SEED))
+    said = "\n".join(reports.describe_connections(hosts, peers.Secrets(SEED)))
     assert "--rollup-rpc=http://10.0.0.1:8547,http://two.example:8547\n" in said and "50051 on seq-2:" in said
 
 
@@ -118,7 +154,13 @@ def test_a_single_sequencer_gets_no_empty_list(folder):
 
 
 @pytest.mark.parametrize("old, new, words", [
-    ("--l1=http://l1", "--l1=<L1_RPC_URL>", "placeholder <L1_RPC_URL>"),
+    ("--rpc.port=9545", "--l1=<L1_RPC_URL>", "placeholder <L1_RPC_URL>"),
+    ("=l1.env", "=examples/l1.env", "placeholder <L1_RPC_URL>"),
+    ("[seq-3]", "[seq-3]\nOLD_DATA=/srv", "but no OLD_UNITS"),
+    ("[seq-3]", "[seq-3]\nOLD_UNITS=op-node op-execution", "rename that unit"),
+    ("[seq-3]", "[seq-3]\nOLD_UNITS=a,b", "separated by spaces"),
+    ("[seq-3]", "[seq-3]\nOLD_UNITS=a\nOLD_DATA=data", "whole, plain path"),
+    ("[seq-3]", "OLD_UNITS=a\n[seq-3]\nOLD_UNITS=a", "only one single sequencer"),
     ("={peers}", "=PEERS", "placeholder PEERS"),
     ("={peers}", "={peer}", "cannot have the placeholder {peer}"),
     ("--sequencer.enabled", "--x={data}", "cannot have the placeholder {data}"),
@@ -153,17 +195,23 @@ def test_words_survive_the_quoting_for_systemd():
     assert shlex.split(clients.quote_for_systemd(words)) == [w.replace("%", "%%").replace("$", "$$") for w in words]
 
 
-def run_here(_host, script, data, **_):
-    return subprocess.run(["sh", "-c", script], input=data, capture_output=True, timeout=60).stdout.decode()
+def local_remote(variables=""):
+    """Runs the host scripts on this machine. Only their questions may be used."""
+    def run(_host, call):
+        return subprocess.run(["sh"], input=call.script, capture_output=True, text=True, timeout=60).stdout
+
+    reader = (EXAMPLES.parents[1] / "installer/env_file.sh").read_text()
+    remote = Remote(mock.Mock(run=run), mock.Mock(reader=reader), None)
+    remote.library += f"\n{variables}"
+    return remote
 
 
 def test_files_of_another_chain(folder):
     def check(text, **running):
         chain.read_local.cache_clear()
         status = {"chain": {"l2_id": 901, "genesis": "0xAA", **running}}
-        hosts = fill(folder, text, status=json.dumps(status))
-        with mock.patch.object(chain, "remote", run_here):
-            chain.check_chain(hosts)
+        hosts = fill(folder, text, status=parse_status(status))
+        chain.check_chain(local_remote(), hosts)
 
     on_host = f"NODE_COMMAND=/bin/sh --rollup.config={folder}/rollup.json\n[a]\nADDRESS=a"
     with mock.patch.object(chain, "check_processor"):
@@ -183,14 +231,27 @@ def test_files_of_another_chain(folder):
         check(example())
 
 
-def test_another_seed_and_an_earlier_execution_client_are_noticed(folder):
+def test_every_host_knows_its_peers_throughout_a_rotation_of_the_clients_keys(folder):
+    """Each round changes one host at a time, so each host must get along with the round before."""
+    listed = fill(folder, example())
+    old = {(host.name, purpose): peers.derive_secret(SEED, host, purpose) for host in listed
+           for purpose in ("engine", "node", "execution")}
+    kept = fill(folder, example(), peers.Secrets(b"other", old))
+    assert [host.files.keys() for host in kept] == [host.files.keys() for host in listed]
+    rounds = [listed, *(fill(folder, example(), secrets) for secrets in peers.plan_rotation(b"new", old).values())]
+    for pair in zip(rounds, rounds[1:]):
+        for one, other in itertools.permutations([*pair[0][:3], *pair[1][:3]], 2):
+            if one.name != other.name:
+                assert peers.peer_id(secret(other, "op-conductor-node", "p2p.key")) in one.node_command
+                assert "%064x" % peers.public_key(secret(other, "op-execution", "p2p.key"))[0] in one.service
+    assert [host.service for host in rounds[-1]] == [host.service for host in fill(folder, example(), b"new")]
+
+
+def test_an_earlier_execution_client_is_noticed(folder):
     first = fill(folder, example())[0]
-    facts = {"name": "seq-1", "storage": "yes", "files": " ".join(first.files)}
-    assert not clients.has_other_secrets(fill(folder, example(), **facts)[0])
-    assert clients.has_other_secrets(fill(folder, example(), b"other", **facts)[0])
     own = first.execution_program
     for started, expected in (("", False), ("x", False), (f"{own} x", True), (f"{own} x {own}", False)):
-        assert clients.is_downgrade(fill(folder, example(), programs=started)[0]) == expected
+        assert clients.is_downgrade(fill(folder, example(), programs=started.split())[0]) == expected
 
 
 def test_keys_that_differ_from_the_hosts(folder):
@@ -199,7 +260,7 @@ def test_keys_that_differ_from_the_hosts(folder):
     own = {name: files.digest_of(folder / name) for name in ("ca.crt", "jwt.hex")}
 
     def look(**differing):
-        hosts = fill(folder, example(), **{"name": "x", "storage": "yes", **own, **differing})
+        hosts = fill(folder, example(), name="x", has_storage=True, key_digests={**own, **differing})
         files.check_keys_fit(folder, hosts)
         return " ".join(files.describe_differing_keys(folder, hosts))
 
@@ -220,7 +281,7 @@ def test_every_host_accepts_every_other_hosts_tokens_throughout_an_interrupted_r
     hosts = fill(folder, example())
     held, budget = {host: ["old"] for host in hosts}, [0]
 
-    def call(host, _reader, function, *words):
+    def call(host, function, *words):
         if function == "print_key_files":
             return "RPC_JWT_SECRET=" + base64.b64encode("\n".join(held[host]).encode()).decode()
         if function == "put_key_files":
@@ -234,8 +295,7 @@ def test_every_host_accepts_every_other_hosts_tokens_throughout_an_interrupted_r
     def run(action, steps):
         budget[0] = steps
         try:
-            with mock.patch.object(rotation, "call_on_host", call):
-                action(mock.Mock(force=False), hosts, folder / "keys")
+            action(mock.Mock(force=False, remote=mock.Mock(read=call, change=call)), hosts, folder / "keys")
         except Interrupted:
             pass
 
@@ -256,7 +316,7 @@ def test_every_host_accepts_every_other_hosts_tokens_throughout_an_interrupted_r
 
 def test_an_expired_certificate_is_replaced_at_once_and_a_stale_ca_is_not_used(folder):
     expired, valid, *_ = fill(folder, example())
-    expired.facts["status"] = json.dumps({"certificate_expires_s": 1})
+    expired.status.certificate_expires_s = 1
     files.write_private(folder / "keys/ca.new/ca.crt", "leaked\n")
     steps = {expired: [], valid: []}
 
@@ -264,12 +324,12 @@ def test_an_expired_certificate_is_replaced_at_once_and_a_stale_ca_is_not_used(f
         for name in ("ca.crt", "ca.key") if command == "init" else (f"{words[0]}.crt", f"{words[0]}.key"):
             files.write_private(words[-1] / name, "fresh\n")
 
-    def call(host, _reader, function, *words):
+    def call(host, function, *words):
         if function == "put_key_files":
             steps[host].append({word.split("=")[0][14:]: base64.b64decode(word.split("=", 1)[1]) for word in words})
         return "CONSENSUS_TLS_CA=" + base64.b64encode(b"old\n").decode()
 
-    with mock.patch.object(rotation, "call_on_host", call):
-        rotation.rotate_ca(mock.Mock(**{"release.pki": pki}), list(steps), folder / "keys")
+    job = mock.Mock(release=mock.Mock(pki=pki), remote=mock.Mock(read=call, change=call))
+    rotation.rotate_ca(job, list(steps), folder / "keys")
     both, own, only_new = {"CA": b"old\nfresh\n"}, {"CERT": b"fresh\n", "KEY": b"fresh\n"}, {"CA": b"fresh\n"}
     assert steps == {expired: [{**both, **own}, own, only_new], valid: [both, own, only_new]}

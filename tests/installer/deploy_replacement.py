@@ -1,13 +1,14 @@
 """deploy removes a dead voter only if the leader reaches its replacement.
 
 deploy relies on the order of the leader's errors for that, so this test asks real conductors. Only ssh is replaced."""
-import json
 from unittest import mock
 
 import pytest
 
-from deploying import rules, steps
+from deploying import rules
+from deploying.facts import Facts, parse_status
 from deploying.hosts import Host
+from deploying.phases import membership
 from support import cl
 
 pytestmark = pytest.mark.sanitizers
@@ -15,7 +16,7 @@ pytestmark = pytest.mark.sanitizers
 
 def survey(node, address=None):
     return Host(node.name, {"ADDRESS": address or node.consensus_addr},
-                facts={"name": node.name, "storage": "", "status": json.dumps(node.status())})
+                facts=Facts(name=node.name, has_storage=True, status=parse_status(node.status())))
 
 
 def test_replacement(clusters):
@@ -47,8 +48,7 @@ def check(c):
     def change(address):
         cl.wait_for(lambda: rules.find_unlisted(list_hosts(address), is_alive=False) == [dead.name], 30,
                     "the leader to miss the dead voter")
-        with mock.patch.object(steps, "conductorctl", conductorctl):
-            return steps.change_membership(list_hosts(address))
+        return membership.change_membership(mock.Mock(hosts=list_hosts(address), conductorctl=conductorctl))
 
     for address, cause in ((dead.consensus_addr, "connection refused"), (stranger.consensus_addr, stranger.name)):
         said = change(address)

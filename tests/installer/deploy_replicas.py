@@ -1,12 +1,10 @@
 """deploy keeps the sequencer key from replicas, and lets no replica delay a sequencer or take its place."""
-import itertools
-import json
-from unittest import mock
-
 import pytest
 
-from deploying import rules, steps
+from deploy_model import Cluster
+from deploying import rules
 from deploying.hosts import Failure, Host, read_env_files, read_hosts
+from deploying.job import Job
 from deploying.ssh import SSH_FAILED, RemoteFailure
 
 KEY = "5ec2e7" * 10 + "abcd"
@@ -63,80 +61,6 @@ def test_mistakes_in_the_list(tmp_path):
         assert words in str(failure.value) and KEY not in str(failure.value), own
 
 
-class Cluster:
-    """The machines a, b and c vote, and a leads. r and s are replicas, and all run `version`."""
-
-    def __init__(self, version="v0.5.0"):
-        self.members = {name: name not in "rs" for name in "abcrs"}  # whether each votes
-        self.reasons = {name: "ready" if votes else "replica" for name, votes in self.members.items()}
-        self.versions = dict.fromkeys("abcnrs", version)
-        self.replicas, self.dead, self.broken = {"r", "s"}, set(), set()
-        self.leader, self.head, self.release, self.knows_dead_roles = "a", 0, "0.5.0", True
-        self.done, self.lists = [], {}
-
-    def survey(self, host, _reader):
-        name = host.name
-        host.ssh_error, host.facts = "timed out" * (name in self.dead), {}
-        if name in self.dead:
-            return
-        host.facts = {"name": "", "identity": name, "systemd": "yes", "tar": "yes"}
-        if name not in self.reasons:
-            return
-        self.head += 1
-        servers = [{"id": n, "addr": f"{n}:50050", "suffrage": int(not votes), "reachable": n not in self.dead,
-                    "version": self.versions[n],
-                    "replica": n in self.replicas and (self.knows_dead_roles or n not in self.dead)}
-                   for n, votes in self.members.items()]
-        status = {"version": self.versions[name], "replica": name in self.replicas, "ready_reason": self.reasons[name]}
-        if name in self.members:
-            status.update(leader={"id": self.leader}, cluster_id="1", membership_version=1, servers=servers,
-                          sequencer_active=name == self.leader, unsafe_head={"number": self.head})
-        host.facts.update(name=name, storage="yes", status=json.dumps(status), list=self.lists.get(name, ""))
-
-    def install(self, host, *flags, **_):
-        if "--dry-run" in flags:
-            return "would install"
-        if host.name in self.broken:
-            raise RemoteFailure(host, 1, "is not ready")
-        self.done.append(host.name)
-        self.lists.pop(host.name, None)
-        self.versions[host.name] = f"v{self.release}"
-        self.replicas = self.replicas - {host.name} | ({host.name} if host.role == "replica" else set())
-        self.reasons[host.name] = "replica" if host.role == "replica" else "ready"
-        return ""
-
-    def conductorctl(self, _host, *words):
-        words = [word for word in words if word != "--yes"]
-        if words[-1] == steps.NO_SUCH_VERSION:
-            return "configuration changed since"
-        if words[0] == "transfer":
-            self.leader = "b"
-            return ""
-        self.done.append(" ".join(words[:2]))
-        if words[0] == "remove":
-            del self.members[words[1]]
-        else:
-            self.members[words[1]] = words[0] == "add-voter"
-        return ""
-
-    def deploy(self, voters="abc", replicas="rs", settings=()):
-        """Returns the error, or ""."""
-        hosts = [Host(name, {"ADDRESS": name, "ROLE": "replica" if name in replicas else "sequencer"}, list(settings))
-                 for name in replicas + voters]
-        release = mock.Mock(has_old_installer=lambda _: False, version_for=lambda _: self.release)
-        job = steps.Job(hosts, release, None, 60, False, needs_canary=False)
-        job.install = self.install
-        clock = mock.Mock(monotonic=itertools.count(step=5).__next__)
-        with mock.patch.multiple(steps, survey=self.survey, conductorctl=self.conductorctl, time=clock):
-            try:
-                steps.look_at_cluster(job)
-                steps.plan_all(job)
-                steps.carry_out(job)
-            except Failure as e:
-                return str(e)
-        return ""
-
-
 @pytest.mark.smoke
 @pytest.mark.parametrize("knows_dead_roles", [True, False])
 def test_failed_replicas_are_warnings(capsys, knows_dead_roles):
@@ -161,14 +85,14 @@ def test_replicas_come_last_and_a_bad_change_stops_at_the_first():
 def test_only_the_settings_of_a_working_replica_can_stop_a_run():
     for reason, code, is_excused in (("replica", 1, False), ("replica", SSH_FAILED, True), ("node_down", 1, True)):
         c = Cluster()
-        c.reasons["r"], install = reason, c.install
+        c.reasons["r"], plan = reason, c.plan
 
-        def refuse(host, *flags, **options):
+        def refuse(host, own):
             if host.name == "r":
                 raise RemoteFailure(host, code, "no such program")
-            return install(host, *flags, **options)
+            return plan(host, own)
 
-        c.install = refuse
+        c.plan = refuse
         assert (bool(c.deploy()), c.done) == ((False, ["b", "c", "a", "s"]) if is_excused else (True, []))
 
 
@@ -197,7 +121,7 @@ def test_older_releases():
     for release, is_old in (("0.4.0", True), ("op-conductor_0.3.0_debian12_amd64.deb", True), ("0.10.1", False),
                             ("10.2.0", False)):
         c = Cluster()
-        c.release = release
+        c.version = release
         assert ("would get an older release" in c.deploy(replicas="")) == is_old == (not c.done), release
 
 
@@ -215,9 +139,8 @@ def test_changes_of_role():
 def test_a_replica_is_in_no_list():
     c = Cluster()
     c.lists["a"] = "a=a:50050,b=b:50050,r=r:50050"
-    job = steps.Job([Host(name, {"ADDRESS": name, "ROLE": "replica" if name == "r" else "sequencer"})
-                     for name in "abr"], mock.Mock(), None, 0, False)
-    for host in job.hosts:
-        c.survey(host, "")
+    hosts = [Host(name, {"ADDRESS": name, "ROLE": "replica" if name == "r" else "sequencer"}) for name in "abr"]
+    job = Job(hosts, c, 0)
+    job.survey()
     assert [rules.has_stale_list(host, job.hosts) for host in job.hosts] == [True, False]
     assert rules.first_list(job.hosts[0], job.hosts) == "a=a:50050,b=b:50050"

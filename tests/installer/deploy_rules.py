@@ -1,13 +1,16 @@
 """How deploy reads its list, which host it takes next, and when it must not restart one."""
-import json
 import pathlib
 import tempfile
 from unittest import mock
 
 import pytest
 
-from deploying import rules, steps
+from deploying import job as jobs
+from deploying import rules
+from deploying.facts import Facts, parse_members, parse_status
 from deploying.hosts import Failure, Host, read_hosts
+from deploying.phases import membership
+from deploying.ssh import SSH_FAILED, RemoteFailure
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 
@@ -68,11 +71,12 @@ def cluster(*states, members=None, standbys="", declared="", moved="", gone=""):
         role = "standby" if name in declared else "sequencer"
         host = Host(name, {"ADDRESS": name + "2" * (name in moved), "ROLE": role})
         status = {"leader": {"id": "a" if state and state != WAITING else ""}, "ready_reason": state,
-                  "sequencer_active": name == "a", "servers": servers, "cluster_id": "1" * (state != WAITING)}
+                  "health_reason": "ok", "sequencer_active": name == "a", "servers": servers,
+                  "cluster_id": "1" * (state != WAITING)}
         if state in (SSH_DOWN, DEAD):
             host.ssh_error = "timed out"
         elif state != NEW:
-            host.facts = {"name": name, "storage": "yes", "status": "" if state is None else json.dumps(status)}
+            host.facts = Facts(name=name, has_storage=True, status=parse_status({} if state is None else status))
         hosts.append(host)
     return hosts
 
@@ -119,26 +123,33 @@ def test_order():
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:], True)
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2], True)
     hosts = cluster("ready", "ready", "paused")
-    status = json.loads(hosts[0].facts["status"])
-    status["servers"][2]["log_lag_ms"] = 10_001
-    hosts[0].facts["status"] = json.dumps(status)
+    hosts[0].status.servers[2].log_lag_ms = 10_001
     assert "no majority without c" in rules.obstacle_to_restart(hosts[1], hosts, True), "a lagging voter was counted"
     assert rules.obstacle_to_restart(hosts[2], hosts, True) == ""
     hosts = cluster("", "", DEAD)
     assert "no leader" in rules.obstacle_to_restart(hosts[1], hosts, True), "a voter was restarted during an election"
     hosts = cluster("ready", "ready", "ready")
     for host in hosts:
-        status = {**host.status, "shadow": {"mode": "on"}, "sequencer_active": host.name == "b"}
-        host.facts["status"] = json.dumps(status)
+        host.status.is_shadowing, host.status.sequences = True, host.name == "b"
     assert rules.choose_next(hosts[:2], hosts).name == "a", "the node on which Go sequences must come last"
     assert "Go op-conductor sequences there" in rules.obstacle_to_restart(hosts[1], hosts, True)
 
 
+@pytest.mark.parametrize("reason", ["paused", "drained", "held_down"])
+def test_a_reason_that_hides_a_dead_op_node(reason):
+    hosts = cluster("ready", "ready", reason)
+    hosts[2].status.health_reason = "node_unreachable"
+    assert f"c is not ready: {reason}, and node_unreachable" in rules.obstacle_to_restart(hosts[1], hosts, True)
+    assert rules.choose_next(hosts, hosts).name == "c" and rules.obstacle_to_restart(hosts[2], hosts, True) == ""
+    hosts[2].facts.is_witness = True
+    assert rules.obstacle_to_restart(hosts[1], hosts, True) == ""
+
+
 def test_restart_cases():
-    """The rolling restart and the rollout guard give the same answers."""
+    """The table also has the answers of the rolling restart and of the rollout guard."""
     lines = (PACKAGING.parent / "tests/unit/rpcd/ctl/restart_cases.txt").read_text().splitlines()
-    rows, wrong = [line.split() for line in lines if line and not line.startswith("#")], []
-    for answer, name, *states in rows:
+    rows, wrong = [line.partition("#")[0].split() for line in lines if line and not line.startswith("#")], []
+    for _, _, answer, name, *states in rows:
         standbys = "".join(n for n, state in zip("abcde", states) if state == "standby")
         hosts = cluster(*(state.replace("standby", "ready") for state in states), standbys=standbys)
         obstacle = rules.obstacle_to_restart(hosts["abcde".index(name)], hosts, True)
@@ -164,8 +175,11 @@ def test_start():
 
 
 def test_no_leader():
-    assert "have not formed a cluster. a:" in steps.change_membership(cluster(WAITING, WAITING))
-    assert "permanent-quorum-loss" in steps.change_membership(cluster("", WAITING, WAITING))
+    def change(*states):
+        return membership.change_membership(mock.Mock(hosts=cluster(*states)))
+
+    assert "have not formed a cluster. a:" in change(WAITING, WAITING)
+    assert "permanent-quorum-loss" in change("", WAITING, WAITING)
 
 
 def test_joining():
@@ -192,20 +206,24 @@ def test_initial_members():
     hosts = cluster(NEW, NEW, declared="b")
     assert [rules.first_list(host, hosts) for host in hosts] == ["a=a:50050", "a=a:50050,b=b:50050"]
     hosts = cluster("ready", "ready", "ready")
-    for listed, is_stale in (("", False), ("a=a:50050,x=x:1", False), ("a=a:50050, c=old:50050", True)):
-        hosts[0].facts["list"] = listed
+    for listed, is_stale in (("", False), ("a=a:50050,b=b:50050", False), ("a=a:50050,x=x:1", True),
+                             ("a=a:50050, c=old:50050", True)):
+        hosts[0].facts.initial_members = parse_members(listed)
         assert rules.has_stale_list(hosts[0], hosts) == is_stale, listed
 
 
 def test_death_during_survey():
-    job = steps.Job(cluster("ready", "ready", "ready"), mock.Mock(), None, 0, False)
-    answers = cluster("ready", "ready", "ready")[:2] + 2 * cluster("ready", "ready", DEAD)
-    del answers[2:4]  # c dies after a and b have answered.
+    """c dies after a and b have answered."""
+    answers = {a.name: [a.facts, b.facts] for a, b in zip(cluster("ready", "ready", "ready"),
+                                                          cluster("ready", "ready", DEAD))}
 
-    def survey(host, _reader):
-        vars(host).update(vars(answers.pop(0)))
+    def survey(host):
+        if host.name == "c":
+            raise RemoteFailure(host, SSH_FAILED, "timed out")
+        return answers[host.name].pop(0)
 
-    with mock.patch.object(steps, "survey", survey), mock.patch.object(steps.time, "sleep"):
+    job = jobs.Job(cluster("ready", "ready", "ready"), mock.Mock(survey=survey), 0)
+    with mock.patch.object(jobs, "time", mock.Mock(monotonic=lambda: 0)):
         job.survey()
     assert "no majority without c" in rules.obstacle_to_restart(job.hosts[1], job.hosts, True)
 
@@ -213,6 +231,7 @@ def test_death_during_survey():
 def test_lone_leader():
     """c was started with --raft.bootstrap by mistake, and leads a cluster of its own."""
     *members, lone = cluster("ready", "ready", "ready", members="ab")
-    lone.facts["status"] = json.dumps({"leader": {"id": "c"}, "term": 9, "servers": [{"id": "c"}]})
+    lone.facts.status = parse_status({"leader": {"id": "c"}, "term": 9,
+                                      "servers": [{"id": "c", "addr": "c:50050", "suffrage": 0}]})
     assert rules.find_observer([*members, lone]) is rules.find_observer([lone, *members]) is members[0]
     assert rules.find_observer([lone]) is lone

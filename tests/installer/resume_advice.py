@@ -5,8 +5,9 @@ import json
 import pathlib
 import subprocess
 
-from deploying import steps
+from deploying.facts import parse_survey
 from deploying.hosts import Host
+from deploying.phases import outcome
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 
@@ -34,9 +35,10 @@ def installer_says(halt_kind, is_new=True):
 def deploy_says(halt_kind):
     """Only one host has learnt of the halt."""
     hosts = [Host("a", {"ADDRESS": "a"}), Host("b")]
-    hosts[0].facts, hosts[1].facts = {"status": status(None)}, {"status": status(halt_kind)}
+    for host, kind in zip(hosts, (None, halt_kind)):
+        host.facts = parse_survey("status=" + status(kind).replace("\n", ""))
     with contextlib.redirect_stdout(io.StringIO()) as output:
-        steps.explain_halt_or_pause(hosts)
+        outcome.explain_halt_or_pause(hosts)
     return output.getvalue()
 
 

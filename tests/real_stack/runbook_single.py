@@ -9,7 +9,7 @@ from network import SEQUENCERS, ask, head, need, sync_status
 from procedure import Procedure, execute
 from runbook_quorum import wait_blocks
 
-PAGE, SWITCH, WAY_BACK = "migrate.md", "from-a-single-sequencer", "back-to-a-single-sequencer"
+PAGE, SWITCH, WAY_BACK = "migrate.md", "from-a-single-sequencer-without-deploy", "back-to-a-single-sequencer"
 SETTINGS = {"managed": 0}
 OLD, *OTHERS = SEQUENCERS
 WATCH_S = 20  # This is longer than any wait of the split-brain protection.

@@ -10,7 +10,7 @@ NO_CONDUCTOR = "--conductor.enabled=false"
 
 class Switch(Procedure):
     options = UNMANAGED
-    page = Page("migrate.md", "from-a-single-sequencer")
+    page = Page("migrate.md", "from-a-single-sequencer-without-deploy")
 
     def stage(self):
         self.main.unit = [NO_CONDUCTOR]

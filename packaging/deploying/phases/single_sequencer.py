@@ -1,0 +1,151 @@
+"""Takes a chain from a single sequencer to the cluster (docs/migrate.md).
+
+The old host first gets only a conductor. The switch then moves sequencing to another host, and the next run replaces
+the old units. Which step is due follows from the cluster's state, so cluster.ini stays the same throughout.
+"""
+from __future__ import annotations
+
+from deploying import rules
+from deploying.hosts import Host
+from deploying.job import Job
+from deploying.output import last_line, say, show
+from deploying.ssh import RemoteFailure
+from deploying.syntax import MANUAL, Failure
+
+PAGE = f"{MANUAL}/migrate.md#from-a-single-sequencer"
+SWITCH_TIMEOUT_S = 300  # conductorctl migrate has deadlines of its own, which add up to less.
+RETIRE_TIMEOUT_S = 1800  # A client may stop slowly, and its data may have millions of files.
+
+
+def find_old_host(job: Job) -> Host | None:
+    """A new machine that replaces the old host after the switch has no old units, whatever its section says."""
+    return next((host for host in job.reached if host.has_old_units and
+                 not (host.is_new and rules.has_block(job.hosts))), None)
+
+
+def check_old_host(job: Job) -> None:
+    if not (host := find_old_host(job)):
+        return
+    data = host.values.get("OLD_DATA", "")
+    *units, has_data = job.remote.ask(host, [*(("print_if_unit", unit) for unit in host.old_units),
+                                             ("print_if_directory", data)])
+    for unit, exists in zip(host.old_units, units):
+        if not exists:
+            raise Failure(f"{host.name} has no unit {unit}: correct its OLD_UNITS")
+    if data and not has_data and not host.facts.has_data:  # An interrupted run may have moved it.
+        raise Failure(f"{host.name} has no directory {data}: correct its OLD_DATA")
+
+
+def let_old_host_lead(job: Job) -> None:
+    """op-batcher and the proxy for transactions ask the leader, so they work before the switch only if it leads."""
+    host = rules.find_single_sequencer(job.hosts)
+    if host and host.keeps_units:
+        give_leadership(job, host)
+
+
+def give_leadership(job: Job, host: Host) -> None:
+    # An unpaused conductor passes leadership on, because its op-node does not use it.
+    error = "" if host.status.is_paused else job.conductorctl(host, "pause")
+    error = error or ("" if host.leads else job.conductorctl(host, "--yes", "transfer", host.name, "--force"))
+    if problem := job.wait_for(lambda: "" if host.leads else last_line(error) or "it has not been elected", True):
+        raise Failure(f"{host.name} must lead until the switch, or op-batcher finds no sequencer: {problem}")
+
+
+def describe_waits(job: Job) -> list[str]:
+    """Returns why the switch must wait."""
+    waits = [f"{host.name} is unreachable" for host in job.hosts if host.ssh_error]
+    for host in job.reached:
+        if not host.leader or host.is_new:
+            waits.append(f"{host.name} is not a working member: {host.reason}")
+        elif rules.is_behind(host, job.hosts):
+            behind = f"is at block {host.status.node_head or 0} of {rules.find_top(job.hosts)}"
+            waits.append(f"{host.name} {rules.describe_sync(host, job.hosts) or behind}")
+        elif not host.is_well:
+            waits.append(f"{host.name} is not ready: {host.condition}")
+    if any(host.status.rollups_differ for host in job.reached):
+        waits.append("the op-nodes have different rollup configs (see conductorctl doctor)")
+    return waits
+
+
+def name_next_step(job: Job, command: str) -> bool:
+    """Returns whether the chain is on its way from a single sequencer."""
+    host = next((host for host in job.reached if host.keeps_units), None)
+    if not host:
+        if single := rules.find_single_sequencer(job.hosts):
+            say(f"{single.name} sequences without a conductor. For the next steps, see {PAGE}")
+        return bool(single)
+    if not host.is_single_sequencer:
+        say(f"warning: the op-node of {host.name} is not seen to sequence: {host.status.health_text or host.reason}. "
+            "It needs --rpc.enable-admin, and OLD_NODE_RPC must be its URL")
+        say(f"next, correct that, and run: {command}")
+    elif waits := describe_waits(job):
+        say(f"{host.name} still sequences alone. The switch must wait, because {', and '.join(waits)}")
+        say(f"next, wait for the sync. To see its progress, run: {command}")
+    else:
+        say(f"{host.name} still sequences alone, and the other hosts have its blocks")
+        say(f"next, give op-batcher the flags above, and send users' transactions to the cluster ({PAGE})")
+        say(f"then switch: {command} --switch")
+    return True
+
+
+def switch(job: Job, command: str, is_dry_run: bool) -> None:
+    host = find_old_host(job)
+    if not host:
+        raise Failure(f"no reachable host has OLD_UNITS that still run, so there is nothing to switch (see {PAGE})")
+    if host.is_new:
+        raise Failure(f"{host.name} has no conductor yet. First run: {command}")
+    if not rules.has_block(job.hosts):
+        check_old_host(job)
+        if host.is_single_sequencer and (waits := describe_waits(job)):  # Otherwise an earlier switch has stalled.
+            raise Failure(f"nothing was changed. The switch must wait, because {', and '.join(waits)}")
+        if is_dry_run:
+            say(f"--switch would stop the sequencer of {host.name}, and let the cluster continue its chain")
+            return
+        move_sequencing(job, host)
+    say(f"the cluster sequences. Never start the old op-node of {host.name} again")
+    say(f"next, take over {host.name}: {command}")
+
+
+def move_sequencing(job: Job, host: Host) -> None:
+    say(f"{host.name}: {' and '.join(host.old_units)} keep running, but can no longer start")
+    job.remote.change(host, "forbid_starts", *host.old_units)
+    try:
+        job.remote.conductorctl(host, "unpause", "--all")
+        show(job.remote.conductorctl(host, "--yes", "migrate", timeout_s=SWITCH_TIMEOUT_S))
+    except RemoteFailure as e:
+        job.survey()
+        if not host.is_single_sequencer or rules.has_block(job.hosts):
+            raise Failure(f"{e}\nThe old units still cannot start. See {MANUAL}/reference/failures.md"
+                          "#a-failed-switch-from-a-single-sequencer") from None
+        job.remote.change(host, "allow_starts", *host.old_units)
+        give_leadership(job, host)
+        raise Failure(f"{e}\n{host.name} sequences as before. Fix that, and run this again") from None
+
+
+def take_over(job: Job) -> None:
+    """It comes before the other restarts, because this host is of no use as a sequencer until then."""
+    host = find_old_host(job)
+    if host and not host.keeps_units:
+        replace_units(job, host)
+
+
+def replace_units(job: Job, host: Host) -> None:
+    def find_obstacle() -> str:
+        if host.status.sequences or not rules.is_sequencing(job.hosts):
+            return "no other member sequences"
+        return rules.obstacle_to_restart(host, job.hosts, job.had_leader)
+
+    if not job.force and (obstacle := job.wait_for(find_obstacle)):
+        raise Failure(f"{host.name} was not taken over, because {obstacle}. Fix that and run this again")
+    say(f"{host.name}: taking over from {' and '.join(host.old_units)}")
+    show(job.remote.change(host, "retire_units", host.values.get("OLD_DATA", "").rstrip("/"), *host.old_units,
+                           timeout_s=RETIRE_TIMEOUT_S, activity="stopping the old units"))
+    # Stopping them may have taken minutes, and the conductor's vote goes only now.
+    obstacle = job.wait_for(lambda: "" if job.force else rules.obstacle_to_restart(host, job.hosts, job.had_leader))
+    if obstacle:
+        raise Failure(f"a restart of {host.name} could stop the chain: {obstacle}. Fix that and run this again")
+    job.install(host, *(("change_execution", "yes", "no") if host.service else ("change_conductor",)))
+    job.survey()
+    job.settle(host)
+    job.old.remove(host)
+    job.new.append(host)

@@ -1,0 +1,76 @@
+# shellcheck shell=sh
+# Tells deploy about this host, in lines of the form NAME=VALUE. Nothing here changes anything.
+
+one_line() { tr -s '\r\n' '  '; }
+print_digest() { [ ! -f "$2" ] || say "$1=$(tr -d '[:space:]' < "$2" | sha256sum | cut -c -64)"; } # print_digest NAME PATH
+# Keeps the words that decide a client's forks, and so leaves out its secrets. It agrees with FORK_WORDS in forks.py.
+fork_words() {
+    grep -aoE -- "(--?override\.[a-z0-9]+[= ]+|_NODE_OVERRIDE_[A-Z0-9]+=)[\"']?[0-9]+|(--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)[\"']?/[^ \"']+|/[^ \"'=,]+\.json" |
+        one_line
+}
+survey_system() {
+    say "machine=$(uname -m)"
+    say "identity=$(uname -n) $(cat /proc/sys/kernel/random/boot_id)"
+    [ -d /run/systemd/system ] || say lacks=systemd
+    for program in tar flock; do command -v $program > /dev/null || say lacks=$program; done
+    # shellcheck source=/dev/null
+    (. /etc/os-release && say "system=$ID${VERSION_ID:-}")
+    ! dpkg-query -W -f='${db:Status-Abbrev}' op-conductor 2> /dev/null | grep -q '^.i' || say owner=deb
+    [ ! -e /usr/bin/op-conductor ] || ! rpm -q op-conductor > /dev/null 2>&1 || say owner=rpm
+    ! grep -qsx User=op-conductor /usr/lib/systemd/system/op-conductor.service || say first_release=yes
+}
+survey_conductor() { # survey_conductor NAME
+    say "name=$(setting RAFT_SERVER_ID)"
+    say "list=$(setting RAFT_INITIAL_MEMBERS | one_line)"
+    say "optional=$(setting RAFT_OPTIONAL_MEMBERS | one_line)"
+    say "replica=$(setting RAFT_REPLICA)"
+    say "witness=$(setting RAFT_WITNESS)"
+    storage=$(setting RAFT_STORAGE_DIR)
+    [ ! -e "${storage:-/var/lib/op-conductor}/$1" ] || say storage=yes
+    [ ! -e "${storage:-/var/lib/op-conductor}/$1.joined" ] || say joined=yes
+    print_digest ca.crt "$(setting CONSENSUS_TLS_CA)"
+    print_digest jwt.hex "$(setting RPC_JWT_SECRET)"
+    print_digest own.crt "$(setting CONSENSUS_TLS_CERT)"
+    print_digest rpc.crt "$(setting RPC_TLS_CERT)"
+}
+survey_clients() {
+    command=$(setting NODE_COMMAND)
+    [ -z "$command" ] || say node_command=yes
+    say "node_user=$(setting NODE_USER)"
+    say "node_words=$(say "$command" | fork_words)"
+    say "node_variables=$(grep -s '^[A-Z]*_NODE_\(OVERRIDE_[A-Z0-9]*\|ROLLUP_CONFIG\)=' "$ENV_FILE" | tr -d "\"'" | one_line)"
+    say "execution_words=$(grep -s '^ExecStart=' "$SERVICE" | fork_words)"
+    say "init_words=$(grep -s '^ExecStartPre=' "$SERVICE" | fork_words)"
+    say "files=$(find "$STORE" -mindepth 3 -type f 2> /dev/null | one_line)"
+    say "used_files=$(grep -hsv '^#' "$SERVICE" "$ENV_FILE" | grep -o "$STORE/[A-Za-z0-9_./+-]*" | one_line)"
+    say "service=$(sha256sum "$SERVICE" 2> /dev/null | cut -c -64)"
+    say "service_state=$(systemctl is-active op-execution 2> /dev/null)"
+    ! has_entries "$DATA" || say data=yes
+    [ ! -f "$STARTED" ] || say "programs=$(one_line < "$STARTED")"
+}
+survey() { # survey NAME
+    survey_system
+    survey_conductor "$1"
+    survey_clients
+    [ ! -e "$SAVED" ] || say unproven=yes
+    say "holder=$(print_holder)"
+    say "settings=$(conductorctl call conductor_settings 2> /dev/null | tr -d '\n')"
+    say "status=$(conductorctl status --json 2> /dev/null | tr -d '\n')" # This comes last, so that it is the freshest.
+}
+
+# ---- single questions ----
+
+# Each argument is a function and its arguments. Prints one line for each.
+answer() { for question; do say "answer=$( (eval "$question") 2> /dev/null < /dev/null | tr -d '\r' | one_line)"; done; }
+print_header() { od -An -v -tx1 -N64 "$(PATH=/usr/local/bin:$PATH command -v "$1")"; } # print_header PROGRAM
+print_if_file() { [ -f "$1" ] && say yes; }
+print_if_directory() { [ -d "$1" ] && say yes; }
+print_if_unit() { [ "$(systemctl show -p LoadState "$1")" = LoadState=loaded ] && say yes; }
+print_file() { head -c 100000 "$1"; }
+print_runs() { base64 -w 0 < "$RUNS"; }
+print_call() { OP_CONDUCTOR_RPC_JWT_SECRET='' timeout 5 /usr/bin/conductorctl --rpc "$1" call "$2"; } # print_call URL METHOD
+# A genesis can have gigabytes, and its forks come before or after its accounts. This agrees with ENTRY in forks.py.
+print_fork_entries() {
+    { head -c 1048576 "$1"; tail -c 1048576 "$1"; } | tr -d '[:space:]' |
+        grep -aoE '"(l2_chain_id|optimism|[A-Za-z0-9_]+(_time|Time))":([0-9]+|\{)' | sort -u
+}

@@ -1,0 +1,142 @@
+"""The real deploy, with its host scripts and the installer, takes three hosts through their life.
+
+tests/vm/operate does that with systemd, sshd and real clients.
+"""
+import json
+import os
+import signal
+import time
+
+import pytest
+
+import own_namespaces
+from deploying.remote import SCRIPTS
+from namespace_hosts import PACKAGING, Machines, write_program
+
+NAMES = ("a", "b", "c")
+HOLDER = "/run/op-conductor-deploy-lock/holder"
+LOOK = "cat /etc/op-conductor/op-conductor.env /etc/systemd/system/op-execution.service /run/op-*.pid"
+COMMON = """
+EXECUTION_COMMAND={file:client} {file:genesis.json} {data} {p2p-key} {peers}
+EXECUTION_INIT=/bin/mkdir -p {data}/chain
+SET=raft.heartbeat-timeout=2s
+"""
+
+
+def write_list(m, genesis_time):
+    def section(n, name):
+        peers = "".join(f" --peer http://127.0.0.1:{9540 + other}" for other in range(3) if other != n)
+        return (f"[{name}]\nSSH={name}\nADDRESS=127.0.0.1:{50050 + n}\nRPC_PORT={8540 + n}\n"
+                f"NODE_RPC=http://127.0.0.1:{9540 + n}\nEXECUTION_RPC=http://127.0.0.1:{7540 + n}\n"
+                f"NODE_COMMAND={{file:op-node}} {{file:rollup.json}} --name={name} --data-dir=op-node "
+                f"--rpc.addr=127.0.0.1 --rpc.port={9540 + n} --el.port={7540 + n} --flashblocks.port={6540 + n} "
+                f"--genesis-time={genesis_time} --block-time-ms=500{peers}\n")
+
+    (m.home / "cluster.ini").write_text(COMMON + "".join(section(*host) for host in enumerate(NAMES)))
+    write_program(m.home / "op-node", '#!/bin/sh\nshift\nexec /usr/local/sbin/op-node-sim "$@"\n')
+    write_program(m.home / "client", "#!/bin/sh\nexec sleep 3600\n")
+
+
+def write_chain(m, **forks):
+    (m.home / "rollup.json").write_text(json.dumps({"l2_chain_id": 901, **{f"{f}_time": t for f, t in forks.items()}}))
+    (m.home / "genesis.json").write_text(json.dumps({"optimism": {}, **{f"{f}Time": t for f, t in forks.items()}}))
+
+
+def looks(m):
+    return [m.shell(name, LOOK) for name in NAMES]
+
+
+def set_up(m):
+    assert m.deploy("--dry-run").count("would start: op-conductor, op-node, the execution client") == 3
+    assert m.shell("a", "find /var/lib /run /opt -maxdepth 1 -name 'op-*'") == "", "a dry run has left something"
+    m.shell("a", "mkdir -p /var/lib/op-execution/data/lost+found")
+    assert "conductorctl unpause" in m.deploy()
+    assert m.shell("a", "ls -A /var/lib/op-execution/data").split() == ["chain", "lost+found"]
+    m.shell("a", "conductorctl unpause && conductorctl wait-ready")
+    calls = [line for line in (m.folder / "a.calls").read_text().splitlines() if line.startswith("-T")]
+    assert calls and all("ControlMaster=auto" in line and "ControlPath=" in line for line in calls)
+
+
+def begin_run(m, user):
+    """Returns a run that has all locks, and is suspended."""
+    run = m.start_deploy(user=user)
+    assert any("its settings are good" in line for line in run.stdout)
+    run.send_signal(signal.SIGSTOP)
+    return run
+
+
+def two_operators(m):
+    before = looks(m)
+    with begin_run(m, "bob") as run:
+        try:
+            assert "a is locked by the run of bob@" in m.deploy(code=1)
+            assert "the hosts are locked by the run of bob@" in m.deploy("--dry-run")
+            for name in NAMES:
+                m.shell(name, f"flock /run/op-conductor-deploy.lock touch -d '2 minutes ago' {HOLDER}")
+            m.deploy()
+        finally:
+            run.send_signal(signal.SIGCONT)
+        assert "was silent for too long, and the run of ann@" in run.stdout.read() and run.wait() == 1
+    with begin_run(m, "bob") as run:
+        run.terminate()
+        run.send_signal(signal.SIGCONT)
+        assert "interrupted" in run.stdout.read()
+    assert all(m.shell(name, f"stat -c %Y {HOLDER}") == "0\n" for name in NAMES) and looks(m) == before
+
+
+def schedule_fork(m):
+    """The connections drop meanwhile, and each host must still restart only once for each of its two steps."""
+    write_chain(m, jovian=int(time.time()) + 3600)
+    for name in NAMES:
+        (m.folder / f"{name}.faults").write_text("before change_conductor\nduring change_conductor\n")
+    said = m.deploy(user="bob")
+    assert "a, b, c: this would add jovian" in said and "has passed" in said
+    assert said.count("restarting with the changed configuration") == said.count("starting the execution client") == 3
+    assert not any((m.folder / f"{name}.faults").read_text() for name in NAMES)
+    before, files = looks(m), {path: path.read_bytes() for path in m.home.glob("*.json")}
+    write_chain(m)
+    said = m.deploy("--force", code=1)
+    assert "undoes the run of bob@" in said and "no host was changed. this would remove jovian" in said
+    assert "would restart" in m.deploy("--reschedule-forks", "--dry-run") and looks(m) == before
+    for path, contents in files.items():
+        path.write_bytes(contents)
+
+
+def repair_outage(m):
+    for name in NAMES:
+        m.shell(name, "systemctl stop op-conductor")
+    assert "so the run goes on" in m.deploy()
+    for name in NAMES:
+        m.shell(name, "conductorctl wait-ready")
+
+
+def lose_keys(m):
+    before = looks(m)
+    (m.home / "keys/clients.hex").unlink()
+    assert "the clients of a, b, c keep their keys" in m.deploy() and looks(m) == before
+    secret = m.shell("a", "cat /etc/op-conductor/jwt.hex")
+    m.deploy("--rotate-secret")
+    m.deploy("--revoke-old-secret")
+    assert secret not in m.shell("a", "cat /etc/op-conductor/jwt.hex")
+
+
+def retire_old_units(m):
+    library = "".join((PACKAGING / f"deploying/remote/{name}.sh").read_text() for name in SCRIPTS)
+    data = "/var/lib/op-execution/data"
+    with pytest.raises(AssertionError, match=f"both /var/lib/old and {data} have data"):
+        m.shell("a", f"{library}\nmkdir -p /var/lib/old/blocks; retire_units /var/lib/old node")
+    said = m.shell("a", f"{library}\nrm -r {data}; for _ in 1 2; do retire_units /var/lib/old node || exit; done; "
+                        f"stat -c %U {data}/blocks; cat /etc/systemd/system/node.service.d/*")
+    assert "op-execution\n" in said and "ExecCondition=/bin/false" in said, said
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="the installer creates users, which needs root")
+@pytest.mark.namespaces("net")
+@pytest.mark.timeout(900)
+def test_the_life_of_three_hosts(bin_dir, tmp_path):
+    assert own_namespaces.is_inside(), "the hosts use fixed ports"
+    with Machines(tmp_path, bin_dir, NAMES) as m:
+        write_list(m, int(time.time()))
+        write_chain(m)
+        for step in (set_up, two_operators, schedule_fork, repair_outage, lose_keys, retire_old_units):
+            step(m)
