@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        campaign: [seeds, mutations, fuzzing, tests, soak]
+        campaign: [seeds, mutations, fuzzing, tests, soak, machines]
     steps:
       - name: Install what the checkout needs
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
@@ -76,6 +76,17 @@ jobs:
             /tmp/soak/samples.jsonl
             /tmp/soak/*/op-conductor.log
             /tmp/soak/*/journal.jsonl
+
+      - name: Run deploy on systemd machines
+        if: matrix.campaign == 'machines'
+        run: |
+          apt-get install -y --no-install-recommends systemd-container mmdebstrap openssh-client
+          cmake --preset release
+          cmake --build --preset release
+          # The container's own files are on an overlay, which cannot carry another.
+          mkdir /machines && mount -t tmpfs -o size=8g tmpfs /machines
+          tests/vm/operate --work /machines
+          tests/vm/release --work /machines --only deployed --only grown
 
       - name: Restore the corpus of earlier nights
         if: matrix.campaign == 'fuzzing'

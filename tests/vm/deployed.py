@@ -66,6 +66,8 @@ class Operator:
             lines = list(itertools.islice((line for line in process.stdout if b"deploy: vm" in line), after_lines))
             os.killpg(process.pid, signal.SIGKILL)
         assert len(lines) == after_lines, lines
+        for vm in self.c.vms:  # This stands for the two minutes in which the locks expire.
+            vm.shell("cd /run && flock op-conductor-deploy.lock touch -d '2 min ago' op-conductor-deploy-lock/holder")
 
     def change_file(self, path, change):
         """Makes another release of the archive."""
@@ -96,6 +98,10 @@ def looks(c):
     return [vm.shell(LOOK) for vm in c.vms]
 
 
+def count_logins(c):
+    return [vm.shell("journalctl --sync; journalctl -q -u ssh -o cat").count("Accepted publickey") for vm in c.vms]
+
+
 def set_up(c, operator):
     assert "libcurl" not in c.vms[0].shell("ldconfig -p")
     operator.deploy("--dry-run")
@@ -111,9 +117,10 @@ def set_up(c, operator):
         assert keys == [f"{ETC}/tls/{vm.name}.key"], keys
         loaded = set(vm.shell("for p in $(pgrep '^op-conductor'); do grep -o '/.*[.]so.*' /proc/$p/maps; done").split())
         assert loaded and all(path.startswith("/usr/lib/op-conductor/") for path in loaded), loaded
-    before = looks(c)
+    before, logins = looks(c), count_logins(c)
     operator.deploy()
     assert looks(c) == before, "a second run has changed something"
+    assert count_logins(c) == [count + 1 for count in logins], "a run has needed several connections to a host"
 
 
 def compare_with_systemd(vm):

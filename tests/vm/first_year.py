@@ -12,8 +12,9 @@ from pages import Reader, blocks
 from procedures import http_status, token_of
 from steps import say
 
-LOOK = (f"cat {ETC}/op-conductor.env /etc/systemd/system/op-execution.service; find /opt/op-conductor -type f | sort; "
+LOOK = (f"cat {ETC}/op-conductor.env /etc/systemd/system/op-execution.service; "
         "systemctl show -p MainPID op-conductor op-execution")
+EXPOSURE = "systemd-analyze security --no-pager op-execution"
 
 
 class Year:
@@ -30,6 +31,7 @@ class Year:
                              (stack.dir / "l2-genesis.json", "genesis.json"), (stack.dir / "rollup.json",) * 2,
                              (stack.dir / "l1-genesis.json", "l1.json")):
             shutil.copy(source, self.home / name if isinstance(name, str) else self.home)
+        world.ON_LOOPBACK[:] = [self.replica]
         self.watch = world.Watch([*self.hosts, self.spare])
 
     @property
@@ -76,6 +78,11 @@ class Year:
         sent = world.send_transaction(next(vm for vm in self.c.vms if vm is not leader))
         cl.wait_for(lambda: world.ask(self.replica, "eth_getTransactionReceipt", sent), 60, "the replica's receipt")
 
+    def wait_peers(self, command=("conductorctl --rpc http://127.0.0.1:8545 call net_peerCount",)):
+        for vm in self.c.vms:
+            cl.wait_for(lambda: hex(len(self.c.vms) - 1) in self.reader.on(vm, command), 90,
+                        f"the execution peers of {vm.name}", 2)
+
     def connect_batcher(self, said):
         token = self.c.vms[0].shell("conductorctl token batcher").strip()
         flags = re.findall(r"--(?:rollup|l2-eth)-rpc=\S+", said.replace("TOKEN@", f"{token}@"))
@@ -86,13 +93,19 @@ class Year:
         cl.wait_for(lambda: world.height(self.replica, "safe") >= target, 120, "the safe head to advance")
 
 
-def deploy_first(y):
-    set_up, start = blocks("install.md#deploy-all-hosts-over-ssh")
-    values = {"<L1_RPC_URL>": world.L1_RPC, "<HOST_1>": "vm1\\nSSH=10.55.0.1", "<HOST_2>": "vm2\\nSSH=10.55.0.2",
-              "<HOST_3>": "10.55.0.3", "<HOST_4>": "10.55.0.4",
-              "<L1_BEACON_URL>": f"{world.L1_BEACON} --rollup.l1-chain-config={{file:l1.json}}"}
+def add_editor(y, **more):
+    """Stands for the operator, who fills in cluster.ini, l1.env and op-node.env."""
+    values = {"<L1_RPC_URL>": world.L1_RPC, "<L1_BEACON_URL>": world.L1_BEACON, "<HOST_1>": "vm1\\nSSH=10.55.0.1",
+              "<HOST_2>": "vm2\\nSSH=10.55.0.2", "<HOST_3>": "10.55.0.3", "<HOST_4>": "10.55.0.4",
+              "^NODE_COMMAND=[^ ]*": "& --rollup.l1-chain-config={file:l1.json}",
+              **{f"<{name}>": value for name, value in more.items()}}
     script = ";".join(f"s|{name}|{value}|" for name, value in values.items())
-    y.reader.add_tool("editor", f"sed -i '{script}' $1; echo OP_NODE_P2P_SEQUENCER_KEY={world.SEQUENCER_KEY} > $2")
+    y.reader.add_tool("editor", f"sed -i '{script}' $1 $2; echo OP_NODE_P2P_SEQUENCER_KEY={world.SEQUENCER_KEY} > $3")
+
+
+def deploy_first(y):
+    set_up, start, check_peers = blocks("install.md#deploy-all-hosts-over-ssh")
+    add_editor(y)
     began = time.monotonic()
     said = y.reader.at_workstation([line.replace("op-reth", y.client) for line in set_up], y.home)
     say(f"four empty machines in {time.monotonic() - began:.0f} s")
@@ -104,10 +117,13 @@ def deploy_first(y):
     y.wait_safe()
     for vm in y.hosts:
         open_ports = set(re.findall(r" (?:\*|0\.0\.0\.0|\[::\]|10\.55[.\d]+):(\d+) ", vm.shell("ss -Hltn")))
-        assert open_ports == {"22", "7300", "8545", "8547", "9222", "30303", "50050"}, open_ports
+        assert open_ports ^ {"22", "7300", "8547", "9222", "30303", "50050"} == ({"8545"} if vm in y.c.vms else set())
+        assert world.L1_RPC not in vm.shell("ps -eww -o args")
+        assert float(re.search(r"exposure level.*: ([\d.]+)", vm.shell(EXPOSURE))[1]) < 2.5
         assert world.ask(vm, "admin_nodeInfo") is None and world.ask(vm, "miner_setMaxDASize", "0x0", "0x0") is None
         assert not vm.shell("find /opt/op-conductor -type f ! -perm 400 ! \\( -perm 755 -user root \\)")
         assert re.search(r"engine\.rpc .*8551", vm.shell("conductorctl settings"))
+    y.wait_peers(check_peers)
     assert world.SEQUENCER_KEY not in y.replica.shell(f"cat {ETC}/op-conductor.env")
     before = y.looks()
     assert y.deploy("--dry-run").count("would change nothing") == 4
@@ -126,10 +142,10 @@ def refuse_mistakes(y):
             ("cluster.ini", lambda text: text.replace(b"{file:rollup.json}", b"/etc/r.json"), "has no /etc/r.json"),
             ("op-node", lambda data: data[:18] + b"\xf3" + data[19:], "is a program for another processor"),
             ("rollup.json", of_other_chain, "another chain"),
-            ("keys/clients.hex", lambda _: b"11" * 32, "restore it from your backup")):
+            ("genesis.json", lambda text: text.replace(b'"timestamp": "0x', b'"timestamp": "0x1'), "earlier attempt")):
         with y.edited(name, change):
             assert words in (said := y.deploy(code=1)), said
-    assert y.looks() == before
+    assert y.looks() == before and not y.replica.shell("find /var/lib/op-conductor-deploy* -name '*.gz'")
 
 
 def fail_changes(y):
@@ -207,21 +223,27 @@ def rotate(y, said):
     assert all(http_status(vm, old) == 401 for vm in y.hosts)
 
 
-def play(client, c, archive, programs):
-    with world.start_l1(c.scratch / "l1", programs) as stack:
+@contextlib.contextmanager
+def year(client, c, archive, programs, **settings):
+    with world.start_l1(c.scratch / "l1", programs, **settings) as stack:
         y = Year(client, c, archive, programs, stack)
         try:
-            deploy_first(y)
-            refuse_mistakes(y)
-            cut_power(y)
-            upgrade(y)
-            fail_changes(y)
-            rotate(y, add_host(y))
-            for vm in y.hosts:
-                with y.step(f"{vm.name}{', the leader,' * (vm is c.leader())} reboots"):
-                    vm.reboot()
+            yield y
             y.see_transaction()
             y.wait_safe()
             say(f"none of {y.watch.check_history(y.replica)} blocks was replaced")
         finally:
             y.watch.is_over = True
+
+
+def play(client, c, archive, programs):
+    with year(client, c, archive, programs) as y:
+        deploy_first(y)
+        refuse_mistakes(y)
+        cut_power(y)
+        upgrade(y)
+        fail_changes(y)
+        rotate(y, add_host(y))
+        for vm in y.hosts:
+            with y.step(f"{vm.name}{', the leader,' * (vm is c.leader())} reboots"):
+                vm.reboot()

@@ -3,9 +3,12 @@ import contextlib
 import http.client
 import json
 import pathlib
+import socket
 import sys
 import threading
 import time
+
+import machine
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "real_stack"))
 import beacon  # noqa: E402
@@ -17,13 +20,14 @@ from stack import Stack  # noqa: E402
 
 L1_RPC, L1_BEACON = "http://10.55.0.254:8545", "http://10.55.0.254:5052"
 BLOCK_S = 2
+ON_LOOPBACK = []  # the machines whose execution client cannot be called from outside
 SEQUENCER_KEY = f"0x{keys.SIGNER:064x}"
 
 
 @contextlib.contextmanager
-def start_l1(directory, programs):
+def start_l1(directory, programs, **settings):
     """Yields the stack. Its directory has l1-genesis.json, l2-genesis.json and rollup.json."""
-    stack = Stack(Settings(conductor="go", block_time=BLOCK_S), directory, programs, None)
+    stack = Stack(Settings(conductor="go", block_time=BLOCK_S, **settings), directory, programs, None)
     for name in ("data", "log"):
         (directory / name).mkdir(parents=True)
     try:
@@ -51,10 +55,23 @@ def start_batcher(stack, flags):
     stack.processes.start("batcher")
 
 
-def ask(vm, method, *params):
-    """Calls the machine's execution client from outside. Returns None if that fails."""
-    with contextlib.closing(http.client.HTTPConnection(vm.address, 8545, timeout=2)) as connection:
+def open_socket_on(vm):
+    """A socket stays in the network namespace in which it was made."""
+    with open("/proc/thread-self/ns/net") as own, open(f"/proc/{vm.init_pid()}/ns/net") as other:
+        if machine.libc.setns(other.fileno(), machine.CLONE_NEWNET) != 0:
+            raise OSError("setns has failed")
         try:
+            return socket.create_connection(("127.0.0.1", 8545), timeout=2)
+        finally:
+            machine.libc.setns(own.fileno(), machine.CLONE_NEWNET)
+
+
+def ask(vm, method, *params, port=8545):
+    """Calls the machine's execution client. Returns None if that fails."""
+    with contextlib.closing(http.client.HTTPConnection(vm.address, port, timeout=2)) as connection:
+        try:
+            if vm in ON_LOOPBACK:
+                connection.sock = open_socket_on(vm)
             connection.request("POST", "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}),
                                {"Content-Type": "application/json"})
             return json.loads(connection.getresponse().read()).get("result")
@@ -96,8 +113,11 @@ class Watch:
                     self.replaced.add(at)
 
     def longest_gap_s(self, since):
+        return max(self.gaps_s(since))
+
+    def gaps_s(self, since):
         times = [max(t for t in self.times if t <= since), *(t for t in self.times if t > since), time.monotonic()]
-        return max(b - a for a, b in zip(times, times[1:]))
+        return [b - a for a, b in zip(times, times[1:])]
 
     def check_history(self, vm):
         """Returns the number of blocks."""

@@ -73,7 +73,7 @@ class Reader:
 
 
 def check_coverage():
-    files = ("procedures.py", "dead_hosts.py", "replica_hosts.py", "first_year.py")
+    files = ("procedures.py", "dead_hosts.py", "replica_hosts.py", "first_year.py", "bad_days.py")
     plays = "".join(pathlib.Path(__file__).with_name(name).read_text() for name in files)
     played = {section: names.count(",") + 1 for names, section in re.findall(r'(.*) = blocks\("(.*)"\)', plays)}
     written = {f"{page}#{anchor}": len(found) for page in PAGES for anchor, found in manual.sections(page).items()}

@@ -1,0 +1,102 @@
+"""A chain that runs on one plain sequencer becomes three sequencers and a replica, by the commands of the manual."""
+import json
+import re
+import shutil
+import time
+
+import first_year
+import outside_world as world
+from machine import cl
+from pages import blocks
+from steps import say
+
+OLD_BLOCKS = 300
+OLD_DATA = "/srv/chain/reth"
+COMMANDS = {
+    "l2-execution": f"""op-reth node --chain=/srv/chain/genesis.json --datadir={OLD_DATA} --disable-discovery --nat=none
+        --authrpc.jwtsecret=/srv/chain/jwt.hex --http --http.addr=0.0.0.0 --http.api=eth,net,web3,admin,miner
+        --rollup.disable-tx-pool-gossip --ipcdisable --color=never --log.file.max-files=0""",
+    "l2-node": f"""op-node --sequencer.enabled --rollup.config=/srv/chain/rollup.json --l1={world.L1_RPC}
+        --l1.beacon={world.L1_BEACON} --rollup.l1-chain-config=/srv/chain/l1.json --l2=http://127.0.0.1:8551
+        --l2.jwt-secret=/srv/chain/jwt.hex --l2.enginekind=reth --rpc.enable-admin --rpc.addr=0.0.0.0 --rpc.port=9545
+        --p2p.no-discovery --p2p.bootnodes=, --p2p.sequencer.key={world.SEQUENCER_KEY}"""}
+UNIT = """[Service]
+ExecStart=/srv/chain/{}
+User=chain
+WorkingDirectory=/srv/chain
+Restart=always
+RestartSec=1
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+def run_single_sequencer(y):
+    """Returns the values that the example asks for."""
+    old = y.c.vms[0]
+    (old.root / "srv/chain").mkdir()
+    for name in ("op-node", "op-reth", "genesis.json", "rollup.json", "l1.json"):
+        shutil.copy(y.home / name, old.root / "srv/chain")
+    for name, command in COMMANDS.items():
+        (old.root / f"etc/systemd/system/{name}.service").write_text(UNIT.format(" ".join(command.split())))
+    old.shell(f"useradd -d /srv/chain chain && printf %064d 7 > /srv/chain/jwt.hex && chown -R chain /srv/chain && "
+              f"systemctl daemon-reload && systemctl enable --now {' '.join(COMMANDS)}")
+    cl.wait_for(lambda: world.height(old) >= 1, 120, "the first block")
+    world.start_batcher(y.stack, [f"--rollup-rpc=http://{old.address}:9545", f"--l2-eth-rpc=http://{old.address}:8545"])
+
+    def is_current():
+        block = world.ask(old, "eth_getBlockByNumber", "latest", False)
+        return int(block["number"], 16) >= OLD_BLOCKS and int(block["timestamp"], 16) > time.time() - world.BLOCK_S
+
+    cl.wait_for(is_current, 2 * OLD_BLOCKS * world.BLOCK_S, f"block {OLD_BLOCKS}", 1)
+    peer = world.ask(old, "opp2p_self", port=9545)["peerID"]
+    return {"OLD_NODE_PEER": f"/ip4/{old.address}/tcp/9222/p2p/{peer}", "OLD_DATADIR": OLD_DATA,
+            "OLD_ENODE": re.sub("@.*", f"@{old.address}:30303", world.ask(old, "admin_nodeInfo")["enode"]),
+            "OLD_NODE_UNIT": "l2-node", "OLD_EXECUTION_UNIT": "l2-execution"}
+
+
+def wait_safe(vm):
+    target = world.height(vm)
+    cl.wait_for(lambda: world.height(vm, "safe") >= target, 120, "the safe head to advance")
+
+
+def play(c, archive, programs):
+    set_up, watch_sync, switch, take_over = blocks("migrate.md#from-a-single-sequencer")
+    with first_year.year("op-reth", c, archive, programs, genesis_age=OLD_BLOCKS * world.BLOCK_S) as y:
+        old = y.c.vms[0]
+        first_year.add_editor(y, **run_single_sequencer(y))
+        pids = f"systemctl show -p MainPID {' '.join(COMMANDS)}"
+        before, began = old.shell(pids), time.monotonic()
+        say(f"the single sequencer is at block {world.height(old)}")
+        said = y.reader.at_workstation(set_up, y.home)
+        assert "next, " in said and "unpause" not in said, said
+        for _ in range(30):
+            say(said.splitlines()[-2])
+            if "then switch: ./deploy cluster.ini --switch" in said.splitlines()[-1]:
+                break
+            said = y.reader.at_workstation(watch_sync)
+        assert "--switch" in said.splitlines()[-1] and old.shell(pids) == before, said
+        y.connect_batcher(said)
+        wait_safe(old)
+        say("the safe head advances through the conductors")
+
+        said = y.reader.at_workstation(switch)
+        assert said.splitlines()[-1].endswith("take over seq-1: ./deploy cluster.ini"), said
+        assert "the cluster sequences" in y.reader.at_workstation(switch)
+        old.shell("systemctl restart l2-node")
+        assert old.shell("systemctl is-active l2-node", check=False).strip() == "inactive"
+        wait_safe(y.c.vms[1])
+
+        said = y.reader.at_workstation(take_over)
+        assert f"moved {OLD_DATA}" in said and "seq-1: has passed" in said, said
+        y.wait_well()
+        gaps_s = y.watch.gaps_s(began)
+        missed = sum(gap_s // world.BLOCK_S - 1 for gap_s in gaps_s if gap_s >= 2 * world.BLOCK_S)
+        say(f"{len(gaps_s)} blocks since step 1: longest gap {max(gaps_s):.1f} s, {missed:.0f} slots missed")
+        assert missed <= 1
+        y.wait_peers()
+        assert y.deploy("--dry-run").count("would change nothing") == 4
+        with y.step("the old host reboots"):
+            old.reboot()
+        assert old.shell(f"systemctl is-active {' '.join(COMMANDS)}", check=False).split() == ["inactive"] * 2
+        assert json.loads(old.shell("conductorctl members --json"))["servers"][3]["suffrage"] == 1
