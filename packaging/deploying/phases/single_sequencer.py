@@ -76,7 +76,7 @@ def name_next_step(job: Job, command: str) -> bool:
         return bool(single)
     if not host.is_single_sequencer:
         say(f"warning: the op-node of {host.name} is not seen to sequence: {host.status.health_text or host.reason}. "
-            "It needs --rpc.enable-admin, and OLD_NODE_RPC must be its URL")
+            "It must serve its admin API at OLD_NODE_RPC")
         say(f"next, correct that, and run: {command}")
     elif waits := describe_waits(job):
         say(f"{host.name} still sequences alone. The switch must wait, because {', and '.join(waits)}")
