@@ -140,7 +140,8 @@ def start_over(options: Options, job: Job) -> Job:
 
 def rotate_client_keys(options: Options, job: Job) -> None:
     keys = find_keys(options, job)
-    rotation.choose_hosts(job)
+    if absent := rotation.describe_absent(job):
+        raise Failure(f"{', and '.join(absent)}. Its peers would no longer know it, so first repair or replace it")
     if not any(clients.find_secret_files(host) for host in job.all_reached):
         raise Failure("no host has a key from {p2p-key} or {engine-secret}, so there is nothing to rotate")
     if options.is_dry_run:

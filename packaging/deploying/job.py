@@ -144,9 +144,9 @@ class Job:
     def install(self, host: Host, *step: str) -> None:
         """Runs a function of host.sh. Raises RemoteFailure, unless the host is no worse than before."""
         is_reload, before, was_new = step[0] == "reload_conductor", rules.rate(host), host.is_new
-        # The first host that starts in an outage cannot become ready, and the chain stands while deploy waits for it.
-        is_alone = not host.status.has_answered and not was_new and not rules.find_observer(self.hosts)
-        is_hopeless = is_alone and not any(other.status.has_answered for other in self.hosts)
+        # The first hosts that start in an outage are no quorum, and the chain stands while deploy waits for them.
+        running = sum(other is host or other.status.has_answered for other in self.hosts)
+        is_hopeless = not (host.status.has_answered or was_new or self.had_leader) and 2 * running <= len(self.hosts)
         is_brief = is_hopeless or (is_reload and host.status.has_answered and not host.is_well)
         try:
             show(self.remote.install(host, gather_own(host, self.hosts, self.keys, is_reload), step,

@@ -33,13 +33,17 @@ ALTERNATIVE_NAMES = re.compile(rb"\x06\x03\x55\x1d\x11(?:\x01\x01\xff)?\x04(?:[\
 DNS_NAME, IP_ADDRESS = b"\x82", b"\x87"
 
 
-def choose_hosts(job: Job) -> list[Host]:
-    """A member that is left out could no longer work with the others, so that needs --force."""
+def describe_absent(job: Job) -> list[str]:
     listed = job.hosts + job.replicas
     members = {*rules.find_members(job.hosts), *rules.find_members(job.hosts, replicas=True)}
-    problems = [*(f"{host.name} is unreachable" for host in listed if host.ssh_error),
-                *(f"{host.name} is not set up" for host in listed if host.is_new),
-                *(f"the member {name} is not in the list" for name in sorted(members - {host.name for host in listed}))]
+    return [*(f"{host.name} is unreachable" for host in listed if host.ssh_error),
+            *(f"{host.name} is not set up" for host in listed if host.is_new),
+            *(f"the member {name} is not in the list" for name in sorted(members - {host.name for host in listed}))]
+
+
+def choose_hosts(job: Job) -> list[Host]:
+    """A member that is left out could no longer work with the others, so that needs --force."""
+    problems = describe_absent(job)
     if problems and not job.force:
         raise Failure(f"{', and '.join(problems)}. Fix that, or leave it out with --force")
     for problem in problems:

@@ -247,3 +247,23 @@ def play(client, c, archive, programs):
         for vm in y.hosts:
             with y.step(f"{vm.name}{', the leader,' * (vm is c.leader())} reboots"):
                 vm.reboot()
+
+
+def play_old_example(c, archive, programs, old_archive):
+    """A cluster that release 0.5.0 has made from its example upgrades without a change to its cluster.ini."""
+    with year("op-geth", c, old_archive, programs) as y:
+        add_editor(y)
+        y.reader.at_workstation(["tar -xzf op-conductor_*.tar.gz --strip-components=1", "touch unused op-node.env",
+                                 "cp examples/op-geth.ini cluster.ini", "editor cluster.ini unused op-node.env"])
+        said = y.deploy()
+        y.c.vms[0].shell("conductorctl unpause")
+        y.wait_well()
+        y.connect_batcher(said)
+        secrets = [vm.shell("find /opt -name 'generated-*' | sort") for vm in y.hosts]
+        y.reader.at_workstation([f"tar -xzf {archive.resolve()} --strip-components=1 --exclude=cluster.ini"])
+        with y.step("the cluster of 0.5.0 is upgraded"):
+            said = y.deploy()
+        assert "has passed" in said and "fork" not in said and "keep their keys" not in said, said
+        assert not any(vm.status()["version"].startswith("v0.5") for vm in y.hosts)
+        assert secrets == [vm.shell("find /opt -name 'generated-*' | sort") for vm in y.hosts]
+        assert y.deploy("--dry-run").count("would change nothing") == 4

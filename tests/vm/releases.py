@@ -9,12 +9,13 @@ import roots
 
 ALL = FIRST, SECOND = "57e24bf", "ce5626a"
 THIRD = "dec5e6c"  # the first with an archive
+SIXTH = "1f442c2b"  # the first whose deploy installs the clients
 
 
 def are_known():
     """A shallow clone or an archive does not have them."""
     try:
-        for release in (*ALL, THIRD):
+        for release in (*ALL, THIRD, SIXTH):
             roots.git("cat-file", "-e", f"{release}^{{commit}}")
     except subprocess.CalledProcessError:
         return False

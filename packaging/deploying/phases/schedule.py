@@ -84,17 +84,16 @@ def describe_contradiction(change: forks.Change) -> str:
             f"{forks.describe_time(change.after)}")
 
 
-def compare_clients(host: Host, schedules: Schedules, now_s: float) -> list[str]:
-    """Returns warnings, and raises Failure for a contradiction."""
+def compare_clients(host: Host, schedules: Schedules, present: list[forks.Change], now_s: float) -> list[str]:
+    """Returns warnings, and raises Failure for a contradiction. `present` are those that some host has already."""
     node, execution, warnings = schedules.wanted.node, schedules.wanted.execution, []
-    present = forks.find_contradictions(schedules.installed.node, schedules.installed.execution)
     of_genesis = forks.find_contradictions(node, schedules.from_genesis)
     for change in dict.fromkeys([*of_genesis, *forks.find_contradictions(node, execution)]):
         text = describe_contradiction(change)
         if not forks.is_certain(change):
             warnings.append(f"{text}. deploy does not know that fork, and cannot tell whether it concerns both")
         elif change in present and not forks.is_upcoming(change, now_s):  # The chain has come through it.
-            warnings.append(f"{text}, as it has now")
+            warnings.append(f"{text}, as in the present files")
         else:
             advice = "Correct the rollup config, the genesis or the --override flags"
             if not schedules.reads_genesis:
@@ -120,9 +119,11 @@ def check_forks(job: Job, now_s: float) -> list[forks.Change]:
         for change in find_changes(host, own):
             changes.setdefault(change, []).append(host.name)
     say_by_host({f"this would {change}": names for change, names in changes.items()})
+    present = [change for own in schedules.values()
+               for change in forks.find_contradictions(own.installed.node, own.installed.execution)]
     warnings: dict[str, list[str]] = {}
     for host, own in schedules.items():
-        for warning in compare_clients(host, own, now_s):
+        for warning in compare_clients(host, own, present, now_s):
             warnings.setdefault(warning, []).append(host.name)
     say_by_host(warnings, "warning: ")
     return list(changes)
