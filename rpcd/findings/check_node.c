@@ -135,10 +135,15 @@ static void check_op_node(struct doctor_report *r, const struct conductor_status
     /* This reason replaces only those of a healthy node and of a witness, which has no health to check. */
     if (s->readiness != READY_LOG_LAGS || s->health == HEALTH_OK)
         check_health(r, s);
+    /* Restarting the chain's only sequencer with these flags would stall it. */
+    const bool is_single_sequencer = s->sequencer_active == NODE_YES && !s->consensus_head.is_known;
     if (s->conductor_enabled == NODE_NO && !s->is_replica)
         doctor_add(r, DOCTOR_ERROR, FINDING_CONDUCTOR_DISABLED,
-                   "start op-node with --conductor.enabled=true --conductor.rpc=URL (of this conductor) "
-                   "--sequencer.enabled --sequencer.stopped",
+                   is_single_sequencer
+                       ? "if it is the chain's single sequencer, leave it running until the switch: see " MANUAL_DIR
+                         "migrate.md. Otherwise restart it with --conductor.enabled and --sequencer.stopped"
+                       : "start op-node with --conductor.enabled=true --conductor.rpc=URL (of this conductor) "
+                         "--sequencer.enabled --sequencer.stopped",
                    "op-node runs without its conductor, so it would gossip blocks that the cluster has not committed");
     if (s->el_syncing == NODE_YES)
         doctor_add(r, DOCTOR_WARNING, FINDING_EL_SYNCING,

@@ -213,7 +213,7 @@ static int wait_for_gossip(const struct ctl_request *req, uint64_t first_number,
         struct conductor_status *leader = cluster_fetch_status(req);
         const bool is_published = has_published(leader, first_number);
         if (is_published)
-            printf("%s leads and publishes its blocks\nnext, restart the old op-node with its conductor: see 'From a "
+            printf("%s leads and publishes its blocks\nthe old op-node must never sequence alone again. See 'From a "
                    "single sequencer' in " MANUAL_DIR "migrate.md\n",
                    leader->node);
         ctl_status_free(leader);

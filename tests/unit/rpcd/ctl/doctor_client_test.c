@@ -180,6 +180,27 @@ static void test_a_missing_head_is_explained_by_its_cause(void **state)
     }
 }
 
+static bool spares_op_node(const char *json)
+{
+    struct conductor_status *status = ctl_status_from_json(cJSON_Parse(json));
+    report.count = 0;
+    doctor_check_node(&report, status);
+    ctl_status_free(status);
+    for (unsigned i = 0; i < report.count; i++)
+        if (strstr(report.findings[i].fix, "leave it running") != NULL)
+            return true;
+    return false;
+}
+
+static void test_a_single_sequencer_is_not_to_be_restarted(void **state)
+{
+    (void)state;
+    assert_true(spares_op_node("{\"conductor_enabled\":false,\"sequencer_active\":true}"));
+    assert_false(spares_op_node("{\"conductor_enabled\":false,\"sequencer_active\":false}"));
+    assert_false(
+        spares_op_node("{\"conductor_enabled\":false,\"sequencer_active\":true,\"unsafe_head\":{\"number\":7}}"));
+}
+
 static void test_a_lost_origin_is_named_where_the_client_stays_on_it(void **state)
 {
     (void)state;
@@ -199,6 +220,7 @@ int main(void)
         cmocka_unit_test(test_a_missing_txpool_api_is_only_advice),
         cmocka_unit_test(test_each_problem_has_a_fix),
         cmocka_unit_test(test_a_missing_head_is_explained_by_its_cause),
+        cmocka_unit_test(test_a_single_sequencer_is_not_to_be_restarted),
         cmocka_unit_test(test_a_lost_origin_is_named_where_the_client_stays_on_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
