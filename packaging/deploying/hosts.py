@@ -63,6 +63,7 @@ class Host:
     execution_program: str = ""  # changes whenever a program of that service does
     starts_service: bool = False  # That service is stopped, and --force starts it.
     keeps_units: bool = False  # Its clients still run in OLD_UNITS, and this run leaves them there.
+    was_taken_over: bool = False  # This run has replaced those units.
     runs: str = ""  # what it is to remember, including this run
     first_head: int | None = None  # op-node's head when this run first saw one
 

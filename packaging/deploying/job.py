@@ -175,7 +175,10 @@ class Job:
         may_undo = "yes" if host.is_well else "no"
         if not host.restarts_service:
             self.install(host, "change_conductor")
-        elif not host.is_well or not host.plan.changes_anything or clients.changes_engine_secret(host):
+        elif not host.is_new and ("OP_CONDUCTOR_EXECUTION_RPC" in host.plan.variables or
+                                  clients.changes_engine_secret(host)):
+            self.install(host, "change_both", may_undo)
+        elif not host.is_well or not host.plan.changes_anything:
             self.install(host, "change_execution", "yes", may_undo)
         else:  # A new execution client cannot be taken back, so a host that works first proves the rest of the change.
             self.install(host, "change_conductor")

@@ -63,7 +63,7 @@ get_libraries() {
 }
 get_programs() {
     if [ -z "$deb$rpm" ] && [ -n "$before" ] && [ $upgrade -eq 0 ]; then
-        [ -z "$checkout$archive" ] || say "op-conductor $before is installed (--upgrade replaces it with this one, --deb FILE with a package)"
+        [ -z "$checkout$archive" ] || [ $is_brief -eq 1 ] || say "op-conductor $before is installed (--upgrade replaces it with this one, --deb FILE with a package)"
     elif [ -n "$rpm" ]; then
         has rpm || die "--rpm: this machine has no rpm"
         [ "${before:+$owner}" != dpkg ] || die "op-conductor was installed from a .deb: give --deb FILE, or use the archive"

@@ -6,6 +6,7 @@ import pytest
 
 from deploy_model import Cluster
 from deploying import clients
+from deploying.facts import Plan
 from deploying.hosts import File
 
 pytestmark = pytest.mark.smoke
@@ -100,3 +101,14 @@ def test_a_failed_initialization_leaves_no_data(tmp_path):
     assert subprocess.run([*script, "sh", "-c", f"mkdir -p {tmp_path}/.initializing/half; exit 1"]).returncode == 1
     subprocess.run([*script, "mkdir", "-p", tmp_path / ".initializing/geth"], check=True)
     assert [path.name for path in tmp_path.rglob("*")] == ["geth"]
+
+
+def test_the_conductor_is_stopped_before_its_execution_client_moves_to_another_port(c):
+    """Otherwise it passes op-batcher's calls to whatever the new client serves on the old port."""
+    steps, install = [], c.install
+    c.plan = lambda host, _: Plan(set() if host.name in c.changed else {"OP_CONDUCTOR_EXECUTION_RPC"})
+    c.install = lambda host, own, step, wait_s: steps.append(step) or install(host, own, step, wait_s)
+    assert c.deploy(replicas="", service="another unit") == "" and steps == 3 * [("change_both", "yes")]
+    stand_ins = 'systemctl() { echo "$*"; }; save() { :; }; start_execution() { echo client; }; run_installer() { :; }'
+    script = f'. {clients.INITIALIZE.with_name("host.sh")}; {stand_ins}; change_both no 60'
+    assert subprocess.check_output(["sh", "-c", script], text=True) == "stop op-conductor\nclient\n"

@@ -12,7 +12,6 @@ from deploying.hosts import Failure
 from deploying.job import Job
 from deploying.phases import schedule
 
-pytestmark = pytest.mark.smoke
 START, NOW = 1_700_000_000, 1_800_000_000
 SOON, LATER = NOW + 3600, NOW + 7200
 
@@ -23,7 +22,7 @@ class Chain:
     def __init__(self, folder, client, capsys):  # noqa: F811
         self.folder, self.text, self.capsys = folder, example(client).partition("[seq-2]")[0], capsys
         self.remote = local_remote(f"ENV_FILE={folder}/env SERVICE={folder}/unit DATA={folder}/data")
-        self.head = 100
+        self.head, self.account_bytes = 100, 10
 
     def prepare(self, rollup, genesis, flags="", node_flags=""):
         clients.read_source.cache_clear()
@@ -32,7 +31,8 @@ class Chain:
             {"genesis": {"l2_time": START}, "block_time": 2, "l2_chain_id": 901, **forks}, indent=2))
         forks = {f"{name}Time": at for name, at in {"isthmus": START, "prague": 0, **genesis}.items()}
         (self.folder / "genesis.json").write_text(json.dumps(
-            {"alloc": {"0x1": {"code": "0" * 3_000_000}}, "config": {"chainId": 901, "optimism": {}, **forks}}))
+            {"alloc": {"0x1": {"code": "0" * self.account_bytes}},
+             "config": {"chainId": 901, "optimism": {}, **forks}}))
         text = self.text.replace("--ipcdisable", f"--ipcdisable {flags}")
         with mock.patch.object(clients, "STORE", f"{self.folder}/store"):
             [host] = fill(self.folder, text.replace("--rpc.port=9545", f"--rpc.port=9545 {node_flags}"))
@@ -90,6 +90,14 @@ def test_an_unchanged_schedule_and_a_new_host_are_quiet(reth):
     assert reth.deploy(forks, forks) == ""
     reth.install(forks, forks)
     assert reth.deploy(forks, forks) == ""
+
+
+@pytest.mark.smoke
+def test_the_forks_of_a_large_genesis_are_found(reth):
+    reth.account_bytes = 3 * schedule.END_BYTES
+    reth.install({}, {"karst": SOON})
+    assert "this would remove karst" in reth.deploy({}, {})
+    assert "but the execution client for 2027" in reth.deploy({}, {"karst": SOON})
 
 
 def test_a_chain_that_has_not_begun_may_get_any_time(reth):

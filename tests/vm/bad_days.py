@@ -92,6 +92,7 @@ def repair_outage(y):
     y.wait_well()
     say(f"all hosts were stopped, and deploy has repaired them in {time.monotonic() - began:.0f} s")
     assert "error" not in said, said
+    y.wait_safe()  # A large batch keeps every op-node busy, which must not count against the next step.
 
 
 def lose_keys(y, said):

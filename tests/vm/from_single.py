@@ -89,7 +89,9 @@ def play(c, archive, programs):
 
         said = y.reader.at_workstation(take_over)
         assert f"moved {OLD_DATA}" in said and "seq-1: has passed" in said, said
+        assert "the migration is complete" in said.splitlines()[-1], said
         y.wait_well()
+        wait_safe(old)
         gaps_s = y.watch.gaps_s(began)
         missed = sum(gap_s // world.BLOCK_S - 1 for gap_s in gaps_s if gap_s >= 2 * world.BLOCK_S)
         say(f"{len(gaps_s)} blocks since step 1: longest gap {max(gaps_s):.1f} s, {missed:.0f} slots missed")

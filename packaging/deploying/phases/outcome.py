@@ -79,6 +79,9 @@ def describe_replicas(job: Job) -> None:
             say(f"warning: {host.name}: is not a replica yet")
         elif host.status.health_reason == "unsafe_lag" and not rules.is_sequencing(job.hosts):
             say(f"{host.name}: {host.status.version}, replica, waits for blocks")
+        elif host.has_node and rules.is_behind(host, job.hosts):
+            say(f"warning: {host.name}: this replica does not follow the chain yet: it is at block "
+                f"{host.status.node_head or 0} of {rules.find_top(job.hosts)}")
         else:
             say(f"warning: {host.name}: this replica does not follow the chain: {host.condition}")
         if host.name in members:

@@ -70,6 +70,8 @@ def describe_waits(job: Job) -> list[str]:
 def name_next_step(job: Job, command: str) -> bool:
     """Returns whether the chain is on its way from a single sequencer."""
     host = next((host for host in job.reached if host.keeps_units), None)
+    if any(other.was_taken_over for other in job.hosts):
+        say(f"the migration is complete. Check with conductorctl status that the safe head advances ({PAGE})")
     if not host:
         if single := rules.find_single_sequencer(job.hosts):
             say(f"{single.name} sequences without a conductor. For the next steps, see {PAGE}")
@@ -82,7 +84,7 @@ def name_next_step(job: Job, command: str) -> bool:
         say(f"{host.name} still sequences alone. The switch must wait, because {', and '.join(waits)}")
         say(f"next, wait for the sync. To see its progress, run: {command}")
     else:
-        say(f"{host.name} still sequences alone, and the other hosts have its blocks")
+        say(f"{host.name} still sequences alone, and the other sequencers have its blocks")
         say(f"next, give op-batcher the flags above, and send users' transactions to the cluster ({PAGE})")
         say(f"then switch: {command} --switch")
     return True
@@ -144,8 +146,9 @@ def replace_units(job: Job, host: Host) -> None:
     obstacle = job.wait_for(lambda: "" if job.force else rules.obstacle_to_restart(host, job.hosts, job.had_leader))
     if obstacle:
         raise Failure(f"a restart of {host.name} could stop the chain: {obstacle}. Fix that and run this again")
-    job.install(host, *(("change_execution", "yes", "no") if host.service else ("change_conductor",)))
+    job.change(host, "setting up")
     job.survey()
     job.settle(host)
+    host.was_taken_over = True
     job.old.remove(host)
     job.new.append(host)

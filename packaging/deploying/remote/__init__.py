@@ -140,7 +140,8 @@ class Remote:
         """Validates the host's settings. Without the lock, it leaves nothing on the host."""
         is_new_enough = self.release.installer_knows(host, "--plan")
         words = [base64.b64encode(installer_input.pack(own)).decode(), "plan",
-                 *installer_input.upgrade_flags(self.release, host), *(["--plan", "plan"] if is_new_enough else [])]
+                 *installer_input.upgrade_flags(self.release, host),
+                 *(["--plan", "plan", "--brief"] if is_new_enough else [])]
         if host.name in self.locked:
             self.send_bundle(host)
             call = self.make_call("unpacked", BUNDLE, *words)

@@ -85,7 +85,7 @@ run_installer() { # run_installer SECONDS FLAG...
     return $code
 }
 
-# deploy calls these three in the directory that `unpacked` has made.
+# deploy calls the next four in the directory that `unpacked` has made.
 reload_conductor() { # reload_conductor SECONDS FLAG...
     began=$(($(date +%s) - 60)) # A reload does not restart an op-node that keeps exiting, and its last attempt may be old.
     run_installer "$@" && return
@@ -110,6 +110,14 @@ change_execution() { # change_execution IS_FIRST MAY_UNDO SECONDS FLAG...
     show_errors
     [ "$may_undo" = no ] || undo "$1"
     rm -rf "$SAVED"
+    return 1
+}
+# For a new execution client that the running conductor cannot use. If that client takes over the old one's port, but
+# has no miner API there, the conductor passes on an error that ends op-batcher.
+change_both() { # change_both MAY_UNDO SECONDS FLAG...
+    systemctl stop op-conductor || return
+    change_execution yes "$@" && return
+    systemctl start op-conductor
     return 1
 }
 # Deletes the files that nothing names any more, except for the programs that ran before this change.
