@@ -101,6 +101,7 @@ class Facts:
     service_digest: str = ""
     is_service_stopped: bool = False
     has_data: bool = False
+    are_starts_forbidden: bool = False  # A switch has begun, and keeps the old units from starting.
     programs: list[str] = dataclasses.field(default_factory=list)  # the execution clients that have started there
     is_unproven: bool = False  # Its last change can still be taken back.
     holder: str = ""  # the run that has its lock
@@ -188,6 +189,7 @@ def parse_survey(said: str) -> Facts:
         execution_words=text("execution_words"), init_words=text("init_words"), files=text("files").split(),
         used_files=text("used_files").split(), service_digest=text("service"),
         is_service_stopped=bool(text("service")) and text("service_state") == "inactive", has_data="data" in lines,
+        are_starts_forbidden="starts_forbidden" in lines,
         programs=text("programs").split(), is_unproven="unproven" in lines, holder=text("holder"),
         running={setting["name"]: str(setting["value"] or "") for setting in settings},
         reloadable={setting["name"] for setting in settings if setting["reloads"]},

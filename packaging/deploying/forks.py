@@ -18,8 +18,8 @@ OF_L1 = re.compile(r"shanghai|cancun|prague|osaka|amsterdam|verkle|bpo\d+")
 ALIASES = {"interop": "lagoon", "pectrablobschedule": "pectra_blob_schedule"}
 # remote/survey.sh applies the same two patterns to what a host has.
 FORK_WORDS = re.compile(r"""(?:--?override\.(?P<flag>[a-z0-9]+)[= ]+|_NODE_OVERRIDE_(?P<variable>[A-Z0-9]+)=)"""
-                        r"""["']?(?P<time>[0-9]+)|(?:--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)["']?"""
-                        r"""(?P<rollup>/[^ "']+)|(?P<json>/[^ "'=,]+\.json)""")
+                        r"""["']?(?P<time>0x[0-9a-fA-F]+|[0-9]+)|(?:--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)"""
+                        r"""["']?(?P<rollup>/[^ "']+)|(?P<json>/[^ "'=,]+\.json)""")
 ENTRY = re.compile(r'"(l2_chain_id|optimism|\w+(?:_time|Time))"\s*:\s*([0-9]+|\{)')
 
 
@@ -96,7 +96,7 @@ def find_paths(text: str) -> list[str]:
 
 
 def find_overrides(text: str) -> Schedule:
-    return {name_of((found["flag"] or found["variable"]).lower()): int(found["time"])
+    return {name_of(found["flag"] or found["variable"]): int(found["time"], 16 if "x" in found["time"] else 10)
             for found in FORK_WORDS.finditer(text) if found["time"]}
 
 
@@ -166,10 +166,15 @@ def is_upcoming(change: Change, now_s: float) -> bool:
     return max(change.before or 0, change.after or 0) > now_s
 
 
+def find_unseen(known: Forks, other: Forks, now_s: float) -> list[str]:
+    """Returns the upcoming forks in `known` that cannot be looked up in `other`."""
+    return [name for name, at in known.times.items()
+            if at > now_s and not other.is_complete and name not in other.times]
+
+
 def find_unchecked(node: Forks, execution: Forks, now_s: float) -> list[str]:
-    """Returns the upcoming forks of one client that cannot be looked up for the other."""
-    return [name for known, other in ((node, execution), (execution, node)) for name, at in known.times.items()
-            if at > now_s and name not in ONLY_OF_NODE and not other.is_complete and name not in other.times]
+    names = [*find_unseen(node, execution, now_s), *find_unseen(execution, node, now_s)]
+    return [name for name in names if name not in ONLY_OF_NODE]
 
 
 def objection_to(change: Change, is_running: bool, now_s: float) -> str:

@@ -260,6 +260,8 @@ def check_old_units(host: Host) -> None:
     data = host.values.get("OLD_DATA", "")
     if data and not (re.fullmatch(r"(/[\w.+-]+)+/?", data) and host.values.get("EXECUTION_COMMAND")):
         raise Failure(f"the OLD_DATA of {host.name} needs an EXECUTION_COMMAND, and must be a whole, plain path")
+    if data and "/var/lib/op-execution/".startswith(f"{data.rstrip('/')}/"):
+        raise Failure(f"the OLD_DATA of {host.name} must be the execution client's own directory, and not {data}")
 
 
 def make_replica(host: Host, common: Host, own: Host) -> None:

@@ -39,16 +39,28 @@ class Secrets:
     installed: dict[tuple[str, str], str] = dataclasses.field(default_factory=dict, repr=False)
     uses_installed: bool = True
     lists_both: bool = False  # During a rotation, the peers know a host by its installed and by its derived key.
+    # The addresses under which the other hosts know an unreachable one, whose keys may be from another seed.
+    known_as: dict[tuple[str, str], list[str]] = dataclasses.field(default_factory=dict)
 
     def own(self, host: Host, purpose: str) -> str:
         derived = derive_secret(self.seed, host, purpose)
         return self.installed.get((host.name, purpose), derived) if self.uses_installed else derived
 
-    def listed(self, host: Host, purpose: str) -> list[str]:
-        if not self.lists_both:
-            return [self.own(host, purpose)]
+    def addresses(self, host: Host, purpose: str) -> list[str]:
+        """Returns the host's entries in its peers' lists."""
+        if (host.name, purpose) in self.known_as:
+            return self.known_as[host.name, purpose]
         derived = derive_secret(self.seed, host, purpose)
-        return list(dict.fromkeys([self.installed.get((host.name, purpose), derived), derived]))
+        both = dict.fromkeys([self.installed.get((host.name, purpose), derived), derived])
+        return [(node_address if purpose == "node" else execution_address)(key, host)
+                for key in (both if self.lists_both else [self.own(host, purpose)])]
+
+
+def find_addresses(host: Host, listed: list[str]) -> dict[tuple[str, str], list[str]]:
+    """Picks the host's addresses from its peers' lists."""
+    node = [text for text in listed if f"/{host.network_name.strip('[]')}/tcp/{NODE_PORT}/" in text]
+    execution = [text for text in listed if text.endswith(f"@{host.network_name}:{EXECUTION_PORT}")]
+    return {(host.name, "node"): node[:1], (host.name, "execution"): execution[:1]}
 
 
 def plan_rotation(seed: bytes, old: dict[tuple[str, str], str]) -> dict[str, Secrets]:
@@ -105,12 +117,12 @@ def find_keyed(hosts: list[Host], command: str) -> list[Host]:
 
 def list_node_peers(secrets: Secrets, host: Host, hosts: list[Host]) -> list[str]:
     """Sequencers list the replicas too: after a sequencer's restart, a replica may take a minute to dial it again."""
-    return [node_address(key, other) for other in find_keyed(hosts, "NODE_COMMAND") if other is not host
-            for key in secrets.listed(other, "node")]
+    return [address for other in find_keyed(hosts, "NODE_COMMAND") if other is not host
+            for address in secrets.addresses(other, "node")]
 
 
 def list_execution_peers(secrets: Secrets, host: Host, hosts: list[Host]) -> list[str]:
     """These peers share the transaction pool, which must not reach the replicas."""
-    return [execution_address(key, other) for other in find_keyed(hosts, "EXECUTION_COMMAND")
+    return [address for other in find_keyed(hosts, "EXECUTION_COMMAND")
             if other is not host and "replica" not in (host.role, other.role)
-            for key in secrets.listed(other, "execution")]
+            for address in secrets.addresses(other, "execution")]

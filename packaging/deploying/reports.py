@@ -70,11 +70,11 @@ def describe_connections(hosts: list[Host], secrets: peers.Secrets) -> list[str]
     replicas = [host for host in hosts if host.role == "replica"]
     if keyed := peers.find_keyed(replicas, "EXECUTION_COMMAND"):
         lines += ["your RPC nodes' execution clients need these peers",
-                  *(f"    {peers.execution_address(secrets.own(host, 'execution'), host)}" for host in keyed)]
+                  *(f"    {address}" for host in keyed for address in secrets.addresses(host, "execution"))]
     if keyed := peers.find_keyed(hosts, "NODE_COMMAND"):
         lines += ["their op-nodes get gossip from these",
-                  *(f"    {peers.node_address(secrets.own(host, 'node'), host)}" for host in keyed
-                    if not host.keeps_units)]
+                  *(f"    {address}" for host in keyed if not host.keeps_units
+                    for address in secrets.addresses(host, "node"))]
     names: dict[tuple[str, str], list[str]] = {}
     for host in hosts:
         for port in describe_ports(host):

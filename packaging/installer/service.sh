@@ -226,7 +226,7 @@ head_of() { printf '%s\n' "$status" | tr -d ' \t\n' | sed 's/"servers":.*//' | s
 # Sets $problem if op-node is behind, and has come closer since FIRST.
 explain_sync() { # explain_sync FIRST
     head=$(head_of node_head) target=$(head_of unsafe_head)
-    [ "${head:-0}" -lt "${target:-0}" ] && { [ "${head:-0}" -gt "${1:-$head}" ] || [ "$(text_of el_syncing)" = true ]; } || return 0
+    [ "${head:-0}" -lt "${target:-0}" ] && { [ "${head:-0}" -gt "${1:-${head:-0}}" ] || [ "$(text_of el_syncing)" = true ]; } || return 0
     problem="$ID is still syncing after $wait_s s, at block ${head:-0} of $target. --wait waits longer, and a snapshot is faster"
 }
 wait_for_node() {

@@ -14,6 +14,7 @@ import pytest
 from deploying import chain, clients, files, installer_input, peers, reports, rotation
 from deploying.facts import Facts, parse_status
 from deploying.hosts import Failure, Host, check_left_overs, read_env_files, read_hosts
+from deploying.phases import plan
 from deploying.remote import Remote
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "packaging/archive/examples"
@@ -160,6 +161,7 @@ def test_a_single_sequencer_gets_no_empty_list(folder):
     ("[seq-3]", "[seq-3]\nOLD_UNITS=op-node op-execution", "rename that unit"),
     ("[seq-3]", "[seq-3]\nOLD_UNITS=a,b", "separated by spaces"),
     ("[seq-3]", "[seq-3]\nOLD_UNITS=a\nOLD_DATA=data", "whole, plain path"),
+    ("[seq-3]", "[seq-3]\nOLD_UNITS=a\nOLD_DATA=/var/lib/", "own directory"),
     ("[seq-3]", "OLD_UNITS=a\n[seq-3]\nOLD_UNITS=a", "only one single sequencer"),
     ("={peers}", "=PEERS", "placeholder PEERS"),
     ("={peers}", "={peer}", "cannot have the placeholder {peer}"),
@@ -245,6 +247,21 @@ def test_every_host_knows_its_peers_throughout_a_rotation_of_the_clients_keys(fo
                 assert peers.peer_id(secret(other, "op-conductor-node", "p2p.key")) in one.node_command
                 assert "%064x" % peers.public_key(secret(other, "op-execution", "p2p.key"))[0] in one.service
     assert [host.service for host in rounds[-1]] == [host.service for host in fill(folder, example(), b"new")]
+
+
+@pytest.mark.parametrize("client", ["op-reth", "op-geth"])
+def test_without_the_seed_an_unreachable_host_keeps_its_place_among_the_peers(folder, client):
+    *reached, gone, _ = before = fill(folder, example(client))
+    (folder / "env").write_text(reached[0].node_command)
+    (folder / "unit").write_text(reached[0].service)
+    (folder / "peers.toml").write_bytes(b"".join(file.source for path, file in reached[0].files.items()
+                                                 if path.endswith(".toml")))
+    reached[0].facts.used_files = [f"{folder}/peers.toml"]
+    listed = plan.read_peers(mock.Mock(remote=local_remote(f"ENV_FILE={folder}/env SERVICE={folder}/unit")), reached[0])
+    installed = {(host.name, purpose): peers.derive_secret(SEED, host, purpose) for host in before if host is not gone
+                 for purpose in ("engine", "node", "execution")}
+    after = fill(folder, example(client), peers.Secrets(b"new", installed, known_as=peers.find_addresses(gone, listed)))
+    assert [(host.node_command, host.service) for host in after[:2]] == [(h.node_command, h.service) for h in reached]
 
 
 def test_an_earlier_execution_client_is_noticed(folder):

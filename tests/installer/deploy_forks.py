@@ -125,7 +125,8 @@ def test_a_past_difference_that_the_host_has_already_is_a_warning(reth):
 
 def test_flags_override_the_files(geth):
     geth.install({}, {})
-    said = geth.deploy({"jovian": LATER}, {}, flags=f"--override.jovian {SOON}", node_flags=f"--override.jovian={SOON}")
+    said = geth.deploy({"jovian": LATER}, {}, flags=f"--override.jovian {SOON}",
+                       node_flags=f"--override.jovian={SOON:#x}")
     assert "add jovian" in said and "error" not in said, said
 
 
@@ -144,6 +145,12 @@ def test_a_client_whose_forks_are_unknown_causes_a_warning(reth):
     reth.text = reth.text.replace("{file:genesis.json}", "optimism")
     assert "cannot tell whether both clients have jovian" in reth.deploy({"jovian": SOON}, {})
     assert reth.deploy({"jovian": NOW - 5}, {}) == ""
+
+
+def test_a_fork_that_goes_out_of_sight_causes_a_warning(reth):
+    reth.install({"jovian": SOON}, {"jovian": SOON})
+    reth.text = reth.text.replace("{file:genesis.json}", "unichain").replace("--rollup.config={file:rollup.json}", "")
+    assert "cannot tell whether jovian stays scheduled" in reth.deploy({}, {})
 
 
 @pytest.mark.parametrize("timestamp, number, is_refused", [(hex(START), 0, False), (START, 0, False),
@@ -177,5 +184,6 @@ def test_a_return_to_earlier_files_names_the_run_that_it_undoes(folder):  # noqa
     assert not any(run("cron", second) for _ in range(2 * runs.KEPT_RUNS))
     stored += "damaged\n"
     said = run("ann", first.replace("metrics.enabled=true", "metrics.enabled=false"))
-    assert "undoes the run of bob from noon, by going back to an earlier state of: EXECUTION_COMMAND." in said, said
+    assert "undoes the run of bob from noon, by going back to an earlier state of: EXECUTION_COMMAND" in said, said
+    assert "set: SET=metrics.enabled" in said, said
     assert "5e5e5e" not in stored and "nat=" not in stored

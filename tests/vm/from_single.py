@@ -60,6 +60,21 @@ def wait_safe(vm):
     cl.wait_for(lambda: world.height(vm, "safe") >= target, 120, "the safe head to advance")
 
 
+def fail_to_switch(y, old):
+    """A wrong unit, a switch that is refused halfway, and one that was cut short must all leave the chain as it was."""
+    drop_ins = "find /etc/systemd/system -name 'replaced-by-*'"
+    with y.edited("cluster.ini", lambda text: text.replace(b"OLD_UNITS=l2-node", b"OLD_UNITS=rescue")):
+        assert "the unit rescue on seq-1 is inactive" in y.deploy("--switch", code=1)
+    old.shell("conductorctl --yes drain seq-2 --force && conductorctl --yes drain seq-3 --force")
+    said = y.deploy("--switch", code=1)
+    assert "seq-1 sequences as before" in said and not old.shell(drop_ins), said
+    old.shell("conductorctl undrain seq-2 && conductorctl undrain seq-3 && conductorctl unpause --all")
+    assert "would stop the sequencer" in y.deploy("--switch", "--dry-run")
+    old.shell("d=/etc/systemd/system/l2-node.service.d; mkdir -p $d && touch $d/replaced-by-op-conductor.conf")
+    assert "may start again" in y.deploy() and not old.shell(drop_ins)
+    wait_safe(old)
+
+
 def play(c, archive, programs):
     set_up, watch_sync, switch, take_over = blocks("migrate.md#from-a-single-sequencer")
     with first_year.year("op-reth", c, archive, programs, genesis_age=OLD_BLOCKS * world.BLOCK_S) as y:
@@ -80,6 +95,7 @@ def play(c, archive, programs):
         wait_safe(old)
         say("the safe head advances through the conductors")
 
+        fail_to_switch(y, old)
         said = y.reader.at_workstation(switch)
         assert said.splitlines()[-1].endswith("take over seq-1: ./deploy cluster.ini"), said
         assert "the cluster sequences" in y.reader.at_workstation(switch)

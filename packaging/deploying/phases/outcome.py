@@ -27,8 +27,9 @@ def judge_cluster(job: Job) -> None:
             f"{host.name}: {host.condition}" for host in find_failed(job))
 
     if obstacle := job.wait_for(find_obstacle):
-        raise Failure("\n".join([f"the hosts are set up, but the cluster does not work. {obstacle}",
-                                 *describe_failed(job)]))
+        works = not rules.obstacle_to_finish(job.hosts, job.was_sequencing)
+        what = "not all of them work" if works else "the cluster does not work"
+        raise Failure("\n".join([f"the hosts are set up, but {what}. {obstacle}", *describe_failed(job)]))
 
 
 def describe_address(host: Host, member: rules.Member) -> None:

@@ -28,12 +28,21 @@ def read_installed_secrets(job: Job, seed: bytes) -> dict[tuple[str, str], str]:
     return installed
 
 
+def read_peers(job: Job, host: Host) -> list[str]:
+    templates = [path for path in host.facts.used_files if path.endswith((".toml", ".yaml", ".yml"))]
+    return job.remote.ask(host, [("print_peers", *templates)])[0].split()
+
+
 def find_secrets(job: Job, keys: pathlib.Path, seed: bytes) -> peers.Secrets:
     """A lost or outdated seed never changes a host's keys, because its peers would no longer know it."""
     secrets = peers.Secrets(seed, read_installed_secrets(job, seed))
     if names := dict.fromkeys(name for name, _ in secrets.installed):
         say(f"warning: the clients of {', '.join(names)} keep their keys, which do not come from {keys / SEED}. "
             "Is that file lost or outdated? To replace all of them, run this with --rotate-client-keys")
+        if unreachable := [host for host in job.hosts + job.replicas if host.ssh_error]:
+            listed = [address for host in job.all_reached for address in read_peers(job, host)]
+            for host in unreachable:
+                secrets.known_as.update(peers.find_addresses(host, listed))
     return secrets
 
 
@@ -79,11 +88,14 @@ def plan_all(job: Job) -> None:
     if unlisted and not job.force and any(host.leader and host.needs_restart for host in job.reached):
         raise Failure(f"the member {unlisted[0]} is not in the list, so a restart could stop the chain. "
                       "Is the list out of date? Add that member, or remove it from the cluster")
+    for name in rules.find_unlisted(job.hosts, is_alive=True, replicas=True):
+        say(f"warning: the replica {name} is not in the list, nor in {{peers}}. Is the list out of date?")
 
 
 def compare_with_runs(job: Job, operator: runs.Operator) -> runs.Operator | None:
     """Says whose settings this run replaces. Returns who ran deploy last."""
-    replacements, last = [], []
+    lines: dict[str, list[str]] = {}
+    last = []
     for host in job.all_reached:
         [text] = job.remote.ask(host, [("print_runs",)])
         earlier = runs.parse_runs(base64.b64decode(text).decode(errors="replace"))
@@ -92,12 +104,13 @@ def compare_with_runs(job: Job, operator: runs.Operator) -> runs.Operator | None
         last += [run.operator for run in earlier[-1:]]
         is_joining = any(other.name not in rules.find_members(job.hosts) for other in job.hosts)
         if host.plan.changes_anything or host.changes_service or is_joining:
-            replacements += runs.find_replacements(earlier, run)
+            for line in runs.describe_replacements(runs.find_replacements(earlier, run)):
+                lines.setdefault(line, []).append(host.name)
     latest = max(last, key=lambda operator: operator.when, default=None)
     if latest:
         say(f"the last run was that of {latest}")
-    for line in runs.describe_replacements(replacements):
-        say(line)
+    for line, names in lines.items():
+        say(f"{line} (on {', '.join(names)})")
     return latest
 
 

@@ -103,6 +103,10 @@ def compare_clients(host: Host, schedules: Schedules, present: list[forks.Change
     if names := forks.find_unchecked(node, execution, now_s):
         warnings.append(f"deploy cannot tell whether both clients have {', '.join(names)}, because it does not see "
                         "the forks of one. Check that with conductorctl status")
+    before = schedules.installed
+    if names := [*forks.find_unseen(before.node, node, now_s), *forks.find_unseen(before.execution, execution, now_s)]:
+        warnings.append(f"deploy cannot tell whether {', '.join(dict.fromkeys(names))} stays scheduled, because it "
+                        "does not see the forks of the new commands. Check that with conductorctl status")
     return warnings
 
 

@@ -6,6 +6,7 @@ the old units. Which step is due follows from the cluster's state, so cluster.in
 from __future__ import annotations
 
 from deploying import rules
+from deploying.clients import DATA
 from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import last_line, say, show
@@ -23,17 +24,35 @@ def find_old_host(job: Job) -> Host | None:
                  not (host.is_new and rules.has_block(job.hosts))), None)
 
 
-def check_old_host(job: Job) -> None:
+def check_old_host(job: Job, must_run: bool = False) -> None:
     if not (host := find_old_host(job)):
         return
     data = host.values.get("OLD_DATA", "")
-    *units, has_data = job.remote.ask(host, [*(("print_if_unit", unit) for unit in host.old_units),
-                                             ("print_if_directory", data)])
-    for unit, exists in zip(host.old_units, units):
-        if not exists:
+    *states, exists, is_other = job.remote.ask(host, [*(("print_unit_state", unit) for unit in host.old_units),
+                                                      ("print_if_directory", data), ("print_if_other_data", data)])
+    for unit, state in zip(host.old_units, states):
+        if not state:
             raise Failure(f"{host.name} has no unit {unit}: correct its OLD_UNITS")
-    if data and not has_data and not host.facts.has_data:  # An interrupted run may have moved it.
+        # If that is not op-node's real unit, the real one could start again after the switch.
+        if state != "active" and (must_run or host.is_single_sequencer):
+            raise Failure(f"the unit {unit} on {host.name} is {state}, but OLD_UNITS must name the running ones")
+    if data and not exists and not host.facts.has_data:  # An interrupted run may have moved it.
         raise Failure(f"{host.name} has no directory {data}: correct its OLD_DATA")
+    if data and is_other and host.facts.has_data:
+        raise Failure(f"on {host.name}, both {data} and {DATA} have data: move one away, or remove OLD_DATA")
+
+
+def end_unfinished_switch(job: Job) -> None:
+    """A switch that a reboot or a crash has cut short leaves the old units unable to start."""
+    host = find_old_host(job)
+    if not host or not host.facts.are_starts_forbidden or rules.has_block(job.hosts):
+        return
+    if host.is_single_sequencer:
+        job.remote.change(host, "allow_starts", *host.old_units)
+        say(f"{host.name}: a switch has not finished, so {' and '.join(host.old_units)} may start again")
+    elif not host.has_node:
+        raise Failure(f"THE CHAIN IS STALLED: the op-node of {host.name} is down, and an unfinished switch keeps it "
+                      f"from starting. Follow {MANUAL}/reference/deployment.md#an-unfinished-switch")
 
 
 def let_old_host_lead(job: Job) -> None:
@@ -60,7 +79,7 @@ def describe_waits(job: Job) -> list[str]:
         elif rules.is_behind(host, job.hosts):
             behind = f"is at block {host.status.node_head or 0} of {rules.find_top(job.hosts)}"
             waits.append(f"{host.name} {rules.describe_sync(host, job.hosts) or behind}")
-        elif not host.is_well:
+        elif not host.is_well and not host.has_old_units:
             waits.append(f"{host.name} is not ready: {host.condition}")
     if any(host.status.rollups_differ for host in job.reached):
         waits.append("the op-nodes have different rollup configs (see conductorctl doctor)")
@@ -77,10 +96,9 @@ def name_next_step(job: Job, command: str) -> bool:
             say(f"{single.name} sequences without a conductor. For the next steps, see {PAGE}")
         return bool(single)
     if not host.is_single_sequencer:
-        say(f"warning: the op-node of {host.name} is not seen to sequence: {host.status.health_text or host.reason}. "
-            "It must serve its admin API at OLD_NODE_RPC")
-        say(f"next, correct that, and run: {command}")
-    elif waits := describe_waits(job):
+        raise Failure(f"the op-node of {host.name} is not seen to sequence. It must run, and serve its admin API at "
+                      "OLD_NODE_RPC. If a switch has stopped its sequencer, run this with --switch again")
+    if waits := describe_waits(job):
         say(f"{host.name} still sequences alone. The switch must wait, because {', and '.join(waits)}")
         say(f"next, wait for the sync. To see its progress, run: {command}")
     else:
@@ -97,7 +115,11 @@ def switch(job: Job, command: str, is_dry_run: bool) -> None:
     if host.is_new:
         raise Failure(f"{host.name} has no conductor yet. First run: {command}")
     if not rules.has_block(job.hosts):
-        check_old_host(job)
+        if not is_dry_run:
+            end_unfinished_switch(job)
+        check_old_host(job, must_run=True)
+        if not host.has_node:
+            raise Failure(f"nothing was changed. The op-node of {host.name} does not answer")
         if host.is_single_sequencer and (waits := describe_waits(job)):  # Otherwise an earlier switch has stalled.
             raise Failure(f"nothing was changed. The switch must wait, because {', and '.join(waits)}")
         if is_dry_run:
@@ -110,16 +132,13 @@ def switch(job: Job, command: str, is_dry_run: bool) -> None:
 
 def move_sequencing(job: Job, host: Host) -> None:
     say(f"{host.name}: {' and '.join(host.old_units)} keep running, but can no longer start")
-    job.remote.change(host, "forbid_starts", *host.old_units)
     try:
-        job.remote.conductorctl(host, "unpause", "--all")
-        show(job.remote.conductorctl(host, "--yes", "migrate", timeout_s=SWITCH_TIMEOUT_S))
+        show(job.remote.change(host, "switch_to_cluster", *host.old_units, timeout_s=SWITCH_TIMEOUT_S,
+                               activity="switching"))
     except RemoteFailure as e:
         job.survey()
-        if not host.is_single_sequencer or rules.has_block(job.hosts):
-            raise Failure(f"{e}\nThe old units still cannot start. See {MANUAL}/reference/failures.md"
-                          "#a-failed-switch-from-a-single-sequencer") from None
-        job.remote.change(host, "allow_starts", *host.old_units)
+        if not host.is_single_sequencer or host.facts.are_starts_forbidden:
+            raise Failure(f"{e}\nSee {MANUAL}/reference/deployment.md#an-unfinished-switch") from None
         give_leadership(job, host)
         raise Failure(f"{e}\n{host.name} sequences as before. Fix that, and run this again") from None
 

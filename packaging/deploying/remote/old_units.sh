@@ -15,12 +15,18 @@ allow_starts() { # allow_starts UNIT...
     for unit; do rm -f "$(drop_in_of "$unit")"; done
     systemctl daemon-reload
 }
+# One call does all of it, so that an interrupted deploy cannot leave the only sequencer unable to restart. The abort
+# succeeds only if the old op-node sequences and the cluster has no block.
+switch_to_cluster() { # switch_to_cluster UNIT...
+    forbid_starts "$@" && conductorctl unpause --all > /dev/null && conductorctl --yes migrate && return
+    ! conductorctl --yes migrate --abort > /dev/null 2>&1 || allow_starts "$@"
+    return 1
+}
 mount_of() { stat -c %m "$1"; }
 # Data on another disk stays there, because a copy could take hours or fill the disk.
 adopt_data() { # adopt_data DIRECTORY
     if has_entries "$DATA"; then
-        [ "$(stat -Lc %d:%i "$1" 2> /dev/null)" = "$(stat -Lc %d:%i "$DATA")" ] || ! has_entries "$1" ||
-            { say "both $1 and $DATA have data: move one of them away"; return 1; }
+        [ -z "$(print_if_other_data "$1")" ] || { say "both $1 and $DATA have data: move one of them away"; return 1; }
     else
         old=$(readlink -e "$1") || { say "there is no $1"; return 1; }
         mkdir -p "$DATA" || return

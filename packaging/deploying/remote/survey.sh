@@ -5,7 +5,7 @@ one_line() { tr -s '\r\n' '  '; }
 print_digest() { [ ! -f "$2" ] || say "$1=$(tr -d '[:space:]' < "$2" | sha256sum | cut -c -64)"; } # print_digest NAME PATH
 # Keeps the words that decide a client's forks, and so leaves out its secrets. It agrees with FORK_WORDS in forks.py.
 fork_words() {
-    grep -aoE -- "(--?override\.[a-z0-9]+[= ]+|_NODE_OVERRIDE_[A-Z0-9]+=)[\"']?[0-9]+|(--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)[\"']?/[^ \"']+|/[^ \"'=,]+\.json" |
+    grep -aoE -- "(--?override\.[a-z0-9]+[= ]+|_NODE_OVERRIDE_[A-Z0-9]+=)[\"']?(0x[0-9a-fA-F]+|[0-9]+)|(--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)[\"']?/[^ \"']+|/[^ \"'=,]+\.json" |
         one_line
 }
 survey_system() {
@@ -46,6 +46,7 @@ survey_clients() {
     say "service=$(sha256sum "$SERVICE" 2> /dev/null | cut -c -64)"
     say "service_state=$(systemctl is-active op-execution 2> /dev/null)"
     ! has_entries "$DATA" || say data=yes
+    for file in /etc/systemd/system/*.d/replaced-by-op-conductor.conf; do [ ! -e "$file" ] || say starts_forbidden=yes; done
     [ ! -f "$STARTED" ] || say "programs=$(one_line < "$STARTED")"
 }
 survey() { # survey NAME
@@ -65,7 +66,12 @@ answer() { for question; do say "answer=$( (eval "$question") 2> /dev/null < /de
 print_header() { od -An -v -tx1 -N64 "$(PATH=/usr/local/bin:$PATH command -v "$1")"; } # print_header PROGRAM
 print_if_file() { [ -f "$1" ] && say yes; }
 print_if_directory() { [ -d "$1" ] && say yes; }
-print_if_unit() { [ "$(systemctl show -p LoadState "$1")" = LoadState=loaded ] && say yes; }
+print_if_other_data() { has_entries "$1" && [ "$(stat -Lc %d:%i "$1")" != "$(stat -Lc %d:%i "$DATA")" ] && say yes; }
+print_unit_state() { [ "$(systemctl show -p LoadState "$1")" = LoadState=loaded ] && systemctl is-active "$1"; }
+# The execution client may have its peers in a file of its own.
+print_peers() { # print_peers FILE...
+    grep -ahoE '/(ip[46]|dns)/[^/ ]+/tcp/[0-9]+/p2p/[A-Za-z0-9]+|enode://[0-9a-f]+@[][A-Za-z0-9_.:-]+' "$ENV_FILE" "$SERVICE" "$@"
+}
 print_file() { head -c 100000 "$1"; }
 print_runs() { base64 -w 0 < "$RUNS"; }
 print_call() { OP_CONDUCTOR_RPC_JWT_SECRET='' timeout 5 /usr/bin/conductorctl --rpc "$1" call "$2"; } # print_call URL METHOD
