@@ -233,7 +233,8 @@ def fill_host(host: Host, hosts: list[Host], folder: pathlib.Path, seed: bytes |
     host.variables = {name: node.fill_files(name, value) for name, value in host.variables.items()}
     conductor = Filler(host, SUPERVISOR_USER, folder)
     fill_settings(host, conductor)
-    if host.has_old_units:  # A setting that is left out would keep the URL of the old unit.
+    if host.has_old_units and not host.is_new:  # A setting that is left out would keep what leave_clients gave it.
+        host.settings = ["paused=false", *host.settings]
         host.filled.update(NODE_RPC=host.values.get("NODE_RPC") or NODE_RPC,
                            EXECUTION_RPC=host.values.get("EXECUTION_RPC") or EXECUTION_RPC)
     if host.values.get("EXECUTION_COMMAND"):
@@ -247,6 +248,7 @@ def fill_host(host: Host, hosts: list[Host], folder: pathlib.Path, seed: bytes |
 def leave_clients(host: Host, folder: pathlib.Path) -> None:
     """Fills in only the conductor's settings, for a host whose clients stay in OLD_UNITS."""
     host.keeps_units, host.variables = True, {}
+    host.settings = ["paused=true", *host.settings]  # Otherwise it would give up leadership after a restart.
     host.filled = {"NODE_COMMAND": "", "NODE_RPC": host.values.get("OLD_NODE_RPC") or NODE_RPC,
                    "EXECUTION_RPC": host.values.get("OLD_EXECUTION_RPC") or EXECUTION_RPC}
     fill_settings(host, Filler(host, SUPERVISOR_USER, folder))

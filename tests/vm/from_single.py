@@ -72,6 +72,9 @@ def fail_to_switch(y, old):
     assert "would stop the sequencer" in y.deploy("--switch", "--dry-run")
     old.shell("d=/etc/systemd/system/l2-node.service.d; mkdir -p $d && touch $d/replaced-by-op-conductor.conf")
     assert "may start again" in y.deploy() and not old.shell(drop_ins)
+    old.shell("systemctl restart op-conductor")
+    y.deploy()
+    assert old.status()["paused"]
     wait_safe(old)
 
 

@@ -27,6 +27,7 @@ def divide_hosts(job: Job) -> None:
 def change_hosts(job: Job) -> None:
     divide_hosts(job)
     single_sequencer.end_unfinished_switch(job)
+    single_sequencer.let_old_host_lead(job)
     canary.observe_gossip(job)
     membership.set_up_new_hosts(job)
     if job.had_leader:  # first, so that the restarts can count on the new members

@@ -58,7 +58,7 @@ def end_unfinished_switch(job: Job) -> None:
 def let_old_host_lead(job: Job) -> None:
     """op-batcher and the proxy for transactions ask the leader, so they work before the switch only if it leads."""
     host = rules.find_single_sequencer(job.hosts)
-    if host and host.keeps_units:
+    if host and host.keeps_units and host.leader:
         give_leadership(job, host)
 
 
