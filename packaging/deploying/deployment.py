@@ -107,6 +107,9 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets) -> None:
         phases.copy_files(job)
         schedule.refuse_risky_changes(job, risky, last_run, time.time())  # The copies may have used up the notice.
     phases.change_hosts(job)
+    if fork_changes:
+        say("warning: restart op-batcher before the fork. It reads the forks only at its start, and cannot post the "
+            "blocks of one that it does not know")
 
 
 def report(options: Options, job: Job, client_secrets: peers.Secrets) -> None:

@@ -12,7 +12,7 @@ from pages import blocks
 from steps import say
 
 FORK = "jovian"
-NOTICE_S = 330
+NOTICE_S = 200
 DATA = "/var/lib/op-execution/data"
 
 
@@ -58,6 +58,8 @@ def schedule_fork(y):
         ini.write_text(ini.read_text().replace("--ipcdisable", f"--ipcdisable --override.{FORK}={at}"))
     with y.step("a fork is scheduled"):
         assert f"this would add {FORK}" in (said := y.deploy()), said
+    assert "restart op-batcher" in said
+    y.connect_batcher(said)
     before = y.looks()
     with y.edited("cluster.ini", lambda _: outdated["cluster.ini"]), \
             y.edited("rollup.json", lambda _: outdated["rollup.json"]), \
@@ -82,6 +84,7 @@ def cross_fork(y, at):
     assert not has_forked(y.replica) and y.c.vms[0].status()["next_fork"]["name"] == FORK
     with y.step("the fork activates"):
         cl.wait_for(lambda: all(map(has_forked, y.hosts)), at - time.time() + 30, "blocks of the fork", 1)
+    y.wait_safe()
 
 
 def repair_outage(y):

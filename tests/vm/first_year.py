@@ -98,6 +98,8 @@ def add_editor(y, **more):
     values = {"<L1_RPC_URL>": world.L1_RPC, "<L1_BEACON_URL>": world.L1_BEACON, "<HOST_1>": "vm1\\nSSH=10.55.0.1",
               "<HOST_2>": "vm2\\nSSH=10.55.0.2", "<HOST_3>": "10.55.0.3", "<HOST_4>": "10.55.0.4",
               "^NODE_COMMAND=[^ ]*": "& --rollup.l1-chain-config={file:l1.json}",
+              # op-reth allocates this cache at its first block, and five times 4 GB are too much for one machine.
+              "{file:op-reth} node": "& --engine.cross-block-cache-size=64",
               **{f"<{name}>": value for name, value in more.items()}}
     script = ";".join(f"s|{name}|{value}|" for name, value in values.items())
     y.reader.add_tool("editor", f"sed -i '{script}' $1 $2; echo OP_NODE_P2P_SEQUENCER_KEY={world.SEQUENCER_KEY} > $3")

@@ -78,12 +78,13 @@ def check_key(vm):
 
 
 def install(c, archive):
-    set_up, start = blocks("install.md#deploy-all-hosts-over-ssh")
+    set_up, start, _ = blocks("install.md#deploy-all-hosts-over-ssh")
     operator = Operator(c, archive)
     reader = Reader(operator)
     operator.common = "NODE_ENV_FILE=op-node.env  # the sequencer key\nKEYS=keys ; backed up"
     operator.write_list()
     write_key(operator.home / "op-node.env")
+    (operator.home / "l1.env").touch()
     reader.add_tool("editor", f'for file; do cat "{operator.home}/$file" > "$file"; done')
     home = c.scratch / "workstation"
     home.mkdir()
