@@ -12,7 +12,7 @@ from pages import blocks
 from steps import say
 
 FORK = "jovian"
-NOTICE_S = 200
+NOTICE_S = 280
 DATA = "/var/lib/op-execution/data"
 
 
