@@ -127,7 +127,7 @@ def replace_host(y):
         say(f"the first run said: {(re.findall('.*still syncing.*', said) or ['nothing of a sync'])[-1]}")
         y.c.vms.append(y.spare)
         y.c.wait_ready(y.spare, timeout=600)
-        y.deploy()
+        y.connect_batcher(y.deploy())  # It must know the new host.
     assert not any("seq-3" in vm.shell("grep ^OP_CONDUCTOR_RAFT_INITIAL /etc/op-conductor/*.env") for vm in y.c.vms)
 
 
