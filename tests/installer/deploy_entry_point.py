@@ -28,7 +28,8 @@ def write_list(m, genesis_time):
         peers = "".join(f" --peer http://127.0.0.1:{9540 + other}" for other in range(3) if other != n)
         return (f"[{name}]\nSSH={name}\nADDRESS=127.0.0.1:{50050 + n}\nRPC_PORT={8540 + n}\n"
                 f"NODE_RPC=http://127.0.0.1:{9540 + n}\nEXECUTION_RPC=http://127.0.0.1:{7540 + n}\n"
-                f"NODE_COMMAND={{file:op-node}} {{file:rollup.json}} --name={name} --data-dir=op-node "
+                f"NODE_COMMAND={{file:op-node}} {{file:rollup.json}} --name={name} "
+                "--data-dir=/var/lib/op-conductor-node/op-node "
                 f"--rpc.addr=127.0.0.1 --rpc.port={9540 + n} --el.port={7540 + n} --flashblocks.port={6540 + n} "
                 f"--genesis-time={genesis_time} --block-time-ms=500{peers}\n")
 

@@ -62,7 +62,7 @@ def start():
     with open(f"/run/{unit}.log", "a") as log:
         for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
             signal.signal(number, signal.SIG_DFL)
-        child = subprocess.Popen(steps[-1], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/",
+        child = subprocess.Popen(steps[-1], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/var/lib",
                                  start_new_session=True)
     pid_file.write_text(str(child.pid))
 
