@@ -1,5 +1,6 @@
 """deploy fills in the clients' commands, and refuses mistakes before it changes a host."""
 import base64
+import hashlib
 import itertools
 import json
 import pathlib
@@ -262,6 +263,24 @@ def test_without_the_seed_an_unreachable_host_keeps_its_place_among_the_peers(fo
                  for purpose in ("engine", "node", "execution")}
     after = fill(folder, example(client), peers.Secrets(b"new", installed, known_as=peers.find_addresses(gone, listed)))
     assert [(host.node_command, host.service) for host in after[:2]] == [(h.node_command, h.service) for h in reached]
+
+
+@pytest.mark.parametrize("has_leader", [True, False])
+def test_the_old_host_gets_its_clients_only_while_the_cluster_has_a_leader(folder, has_leader):
+    (folder / "cluster.ini").write_text(example("from-single-sequencer"))
+    old = read_hosts(folder / "cluster.ini")[0]
+    old.facts = Facts(machine="x86_64", name=old.name, has_storage=True,
+                      status=parse_status({"unsafe_head": {"number": 9}}))
+    job = mock.Mock(hosts=[old], all_reached=[old], replicas=[], had_leader=has_leader)
+    plan.fill_clients(job, folder, peers.Secrets(SEED), may_downgrade=False)
+    assert bool(old.service) == has_leader != old.keeps_units
+
+
+def test_allowing_a_downgrade_starts_no_stopped_client_whose_unit_stays(folder):
+    host = fill(folder, example(), name="seq-1", has_storage=True, is_service_stopped=True)[0]
+    host.facts.service_digest = hashlib.sha256(host.service.encode()).hexdigest()
+    plan.check_stopped_service(mock.Mock(force=False), host, may_downgrade=True)
+    assert not host.restarts_service
 
 
 def test_an_earlier_execution_client_is_noticed(folder):

@@ -49,7 +49,8 @@ def find_secrets(job: Job, keys: pathlib.Path, seed: bytes) -> peers.Secrets:
 def fill_clients(job: Job, folder: pathlib.Path, secrets: peers.Secrets, may_downgrade: bool) -> None:
     for host in job.all_reached:
         known = set(host.warnings)
-        if host.has_old_units and not rules.has_block(job.hosts):
+        # Without a leader, no run retires the old units, and the new clients would start beside them.
+        if host.has_old_units and not (rules.has_block(job.hosts) and (job.had_leader or host.is_new)):
             clients.leave_clients(host, folder)
         else:
             clients.fill_host(host, job.hosts + job.replicas, folder, secrets)
@@ -65,7 +66,7 @@ def fill_clients(job: Job, folder: pathlib.Path, secrets: peers.Secrets, may_dow
 def check_stopped_service(job: Job, host: Host, may_downgrade: bool) -> None:
     if not host.service or not host.facts.is_service_stopped:
         return
-    host.starts_service = job.force or may_downgrade or host.is_new
+    host.starts_service = job.force or host.is_new or (may_downgrade and host.changes_service)
     cause = f"an operator has stopped op-execution on {host.name}, perhaps to replace its data"
     advice = "Start it there when the data is complete, or add --force"
     if host.changes_service and not host.starts_service:
