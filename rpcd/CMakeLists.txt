@@ -8,7 +8,7 @@ add_custom_command(OUTPUT status_page_files.c
                    DEPENDS ${page_files} status_page/embed.cmake VERBATIM)
 
 # The status page and conductorctl share the decoded status and the findings that are derived from it.
-file(GLOB OC_FINDINGS_SOURCES CONFIGURE_DEPENDS fields/*.c report/*.c findings/*.c)
+file(GLOB OC_FINDINGS_SOURCES CONFIGURE_DEPENDS status_reader/*.c findings/*.c)
 add_library(oc_findings STATIC ${OC_FINDINGS_SOURCES})
 target_link_libraries(oc_findings PUBLIC oc_shared PkgConfig::CJSON)
 
@@ -34,12 +34,11 @@ target_link_libraries(op-conductor-relay PRIVATE oc_rpcd_commit oc_outbound oc_w
 install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # conductorctl shares the method table and the tokens with rpcd.
-file(GLOB OC_CTL_SOURCES CONFIGURE_DEPENDS ctl/*.c ctl/doctor/*.c ctl/pki/*.c ctl/show/*.c ctl/cluster/*.c
-     ctl/migrate/*.c ctl/repair/*.c ctl/rollout/*.c)
+file(GLOB_RECURSE OC_CTL_SOURCES CONFIGURE_DEPENDS conductorctl/*.c)
 list(FILTER OC_CTL_SOURCES EXCLUDE REGEX "/conductorctl\\.c$")
 add_library(oc_ctl STATIC ${OC_CTL_SOURCES} access/token.c rpc/method_table.c)
 target_link_libraries(oc_ctl PUBLIC oc_findings oc_outbound oc_tls PkgConfig::CJSON PkgConfig::CRYPTO)
-add_executable(conductorctl ctl/conductorctl.c)
-oc_define_version(conductorctl ctl/conductorctl.c)
+add_executable(conductorctl conductorctl/conductorctl.c)
+oc_define_version(conductorctl conductorctl/conductorctl.c)
 target_link_libraries(conductorctl PRIVATE oc_ctl)
 install(TARGETS conductorctl DESTINATION ${CMAKE_INSTALL_BINDIR})

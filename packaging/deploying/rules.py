@@ -250,7 +250,7 @@ def is_irreplaceable(host: Host, hosts: list[Host]) -> bool:
 
 
 def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
-    """tests/unit/rpcd/ctl/restart_cases.txt compares this with the rolling restart and the rollout guard."""
+    """tests/unit/rpcd/conductorctl/restart_cases.txt compares this with the rolling restart and the rollout guard."""
     members = find_members(hosts)
     if find_single_sequencer(hosts) and not (host.is_single_sequencer and host.status.manages_node):
         return ""  # The chain does not depend on the cluster yet.

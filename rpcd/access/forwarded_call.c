@@ -1,6 +1,6 @@
 #include "rpcd/access/forwarded_call.h"
 
-#include "rpcd/fields/member_name.h"
+#include "rpcd/status_reader/member_name.h"
 #include "shared/base/err.h"
 #include "shared/base/utf8.h"
 #include "shared/json/json_text.h"

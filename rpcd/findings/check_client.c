@@ -1,7 +1,7 @@
 /* Checks the kind of consensus client, and the faults that keep it from importing blocks. */
 #include "rpcd/findings/findings.h"
 
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/manual.h"
 #include "shared/config/jwt_secret.h"
 

@@ -5,7 +5,7 @@
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/findings/stale_view.h"
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/manual.h"
 #include "shared/base/min_max.h"
 

@@ -1,6 +1,6 @@
 /* Checks the disks that hold the members' Raft storage. */
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* Checks that the reports of the members' op-nodes and L1 endpoints can be used as evidence, and that a quorum could
  * confirm an L1 reorg. */
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/manual.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* Checks whether all clients of all members are prepared for the same hard forks. */
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/phrase.h"
+#include "rpcd/status_reader/status_words.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

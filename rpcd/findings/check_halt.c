@@ -2,7 +2,7 @@
 #include "rpcd/findings/check_batches.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 
 #include <stdio.h>
 

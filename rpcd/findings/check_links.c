@@ -1,6 +1,6 @@
 #include "rpcd/findings/check_links.h"
 
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 
 #include <inttypes.h>
 

@@ -1,7 +1,7 @@
 /* Checks each member by its connection and its last status report. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/status_words.h"
 #include "shared/base/manual.h"
 #include "shared/base/min_max.h"
 

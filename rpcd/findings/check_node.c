@@ -2,7 +2,7 @@
 #include "rpcd/findings/check_links.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/status_words.h"
 #include "shared/base/manual.h"
 #include "shared/tls/expiry.h"
 

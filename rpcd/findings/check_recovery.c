@@ -2,7 +2,7 @@
  * (consensus/recovery/recovery_advice.h). Where the decision depends on a fact that only the operator can establish,
  * the fix suggests a dry run first. */
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/manual.h"
 #include "shared/base/min_max.h"
 

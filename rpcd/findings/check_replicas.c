@@ -2,7 +2,7 @@
  * a warning for the cluster. doctor on the replica itself has the details. */
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/status_words.h"
 #include "shared/proto/orders.h"
 
 #include <stdio.h>

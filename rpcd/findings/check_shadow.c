@@ -1,6 +1,6 @@
 /* Reports on shadow mode, and on the Go conductors that remain after a takeover. */
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/manual.h"
 
 #include <inttypes.h>

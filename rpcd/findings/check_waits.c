@@ -4,8 +4,8 @@
 #include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
-#include "rpcd/report/phrase.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/phrase.h"
+#include "rpcd/status_reader/status_words.h"
 
 #include <inttypes.h>
 #include <stdio.h>

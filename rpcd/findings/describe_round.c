@@ -1,6 +1,6 @@
 #include "rpcd/findings/describe_round.h"
 
-#include "rpcd/report/phrase.h"
+#include "rpcd/status_reader/phrase.h"
 
 static bool can_try(const struct member_status *m)
 {

@@ -2,8 +2,8 @@
 
 #include "rpcd/findings/check_links.h"
 #include "rpcd/findings/expected_symptoms.h"
-#include "rpcd/report/phrase.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/phrase.h"
+#include "rpcd/status_reader/status_words.h"
 
 #include <inttypes.h>
 

@@ -3,7 +3,7 @@
 #ifndef OC_RPCD_FINDINGS_EXPECTED_SYMPTOMS_H
 #define OC_RPCD_FINDINGS_EXPECTED_SYMPTOMS_H
 
-#include "rpcd/report/conductor_status.h"
+#include "rpcd/status_reader/conductor_status.h"
 
 /* The health checks that fail merely because the newest block is old. They include the check of rollup-boost, because
  * rollup-boost's own health depends on the age of the newest block. */

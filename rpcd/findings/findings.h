@@ -3,7 +3,7 @@
 #ifndef OC_RPCD_FINDINGS_FINDINGS_H
 #define OC_RPCD_FINDINGS_FINDINGS_H
 
-#include "rpcd/report/conductor_status.h"
+#include "rpcd/status_reader/conductor_status.h"
 
 #define DOCTOR_FINDINGS_MAX 512
 #define DOCTOR_TEXT_SIZE 896

@@ -3,8 +3,8 @@
 #include "rpcd/findings/describe_stall.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/stale_view.h"
-#include "rpcd/report/phrase.h"
-#include "rpcd/report/status_words.h"
+#include "rpcd/status_reader/phrase.h"
+#include "rpcd/status_reader/status_words.h"
 #include "shared/proto/ready_reason.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 /* Reads an argument that names a member. */
 #include "rpcd/core/rpcd.h"
-#include "rpcd/fields/member_name.h"
 #include "rpcd/methods/methods.h"
+#include "rpcd/status_reader/member_name.h"
 #include "shared/base/err.h"
 
 #include <string.h>

@@ -2,9 +2,9 @@
 
 #include "rpcd/metrics/histogram.h"
 #include "rpcd/metrics/outlook_metrics.h"
-#include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
+#include "rpcd/status_reader/status_names.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
 #include "shared/proto/health_text.h"

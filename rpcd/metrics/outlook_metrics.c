@@ -1,10 +1,10 @@
 #include "rpcd/metrics/outlook_metrics.h"
 
 #include "rpcd/metrics/node_metrics.h"
-#include "rpcd/report/status_names.h"
 #include "rpcd/status/fork_outlook.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/sequencing_window.h"
+#include "rpcd/status_reader/status_names.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
-#include "rpcd/fields/json_field.h"
+#include "rpcd/status_reader/json_field.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"

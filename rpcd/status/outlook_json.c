@@ -1,9 +1,9 @@
 #include "rpcd/status/outlook_json.h"
 
-#include "rpcd/report/status_names.h"
 #include "rpcd/status/fork_outlook.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/sequencing_window.h"
+#include "rpcd/status_reader/status_names.h"
 #include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
 

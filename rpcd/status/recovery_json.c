@@ -1,7 +1,7 @@
 #include "rpcd/status/recovery_json.h"
 
-#include "rpcd/report/status_names.h"
 #include "rpcd/status/status.h"
+#include "rpcd/status_reader/status_names.h"
 #include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
 

@@ -1,7 +1,7 @@
 #include "rpcd/status/shadow_status.h"
 
-#include "rpcd/report/conductor_status.h"
-#include "rpcd/report/status_names.h"
+#include "rpcd/status_reader/conductor_status.h"
+#include "rpcd/status_reader/status_names.h"
 #include "shared/base/clock.h"
 #include "shared/base/min_max.h"
 #include "shared/proto/ready_reason.h"

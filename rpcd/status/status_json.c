@@ -4,14 +4,14 @@
  * The JSON keys are public, and some differ from the terms in the code: "record" is the status report, "fitness" the
  * rank inputs, "ability" the eligibility, "kept" the retained payloads, "handover" a transfer, "trouble" a client
  * fault, and "outside" the reason for not being a member. */
-#include "rpcd/report/conductor_status.h"
-#include "rpcd/report/status_names.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/outlook_json.h"
 #include "rpcd/status/recovery_json.h"
 #include "rpcd/status/shadow_status.h"
 #include "rpcd/status/status.h"
+#include "rpcd/status_reader/conductor_status.h"
+#include "rpcd/status_reader/status_names.h"
 
 #include "shared/base/clock.h"
 #include "shared/base/min_max.h"

@@ -1,8 +1,8 @@
 #include "rpcd/status_page/event_stream.h"
 
-#include "rpcd/report/conductor_status.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status_page/status_page.h"
+#include "rpcd/status_reader/conductor_status.h"
 #include "shared/base/clock.h"
 #include "shared/base/crc32c.h"
 

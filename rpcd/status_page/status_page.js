@@ -222,7 +222,7 @@
     return tr;
   }
   const fill = (id, rows) => byId(id).querySelector('tbody').replaceChildren(...rows);
-  // These are the words of rpcd/report/status_words.c for the enumerated values of the status.
+  // These are the words of rpcd/status_reader/status_words.c for the enumerated values of the status.
   const ELIGIBILITY = { full: 'eligible', shaky: 'sequencing but not ready', doubted: 'in hold-down', maybe: 'not ready yet', tried: 'failed to commit as leader', none: 'not eligible' };
   const PROCESS_STATES = { backoff: 'waiting to restart', reaped: 'exited' };
   const L1_STATES = { none: 'not configured', silent: 'unreachable', other_chain: 'serves another chain' };

@@ -44,7 +44,7 @@ oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_
                            healthd/commands/op_node_commands.c healthd/commands/op_node_steps.c healthd/commands/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(forwarded_call PRODUCT rpcd/access/caller.c rpcd/access/forwarded_call.c
-                   rpcd/fields/member_name.c rpcd/rpc/jsonrpc.c
+                   rpcd/status_reader/member_name.c rpcd/rpc/jsonrpc.c
                                        rpcd/rpc/method_table.c LIBS oc_jwt)
 oc_add_fuzz_target(outbound LIBS oc_outbound)
 oc_add_fuzz_target(payload LIBS oc_consensus_core)

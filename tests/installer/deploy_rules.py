@@ -147,7 +147,7 @@ def test_a_reason_that_hides_a_dead_op_node(reason):
 
 def test_restart_cases():
     """The table also has the answers of the rolling restart and of the rollout guard."""
-    lines = (PACKAGING.parent / "tests/unit/rpcd/ctl/restart_cases.txt").read_text().splitlines()
+    lines = (PACKAGING.parent / "tests/unit/rpcd/conductorctl/restart_cases.txt").read_text().splitlines()
     rows, wrong = [line.partition("#")[0].split() for line in lines if line and not line.startswith("#")], []
     for _, _, answer, name, *states in rows:
         standbys = "".join(n for n, state in zip("abcde", states) if state == "standby")

@@ -1,0 +1,44 @@
+/* Builds JSON-RPC params and prints messages for the commands that concern the whole cluster. */
+#include "rpcd/conductorctl/cluster/cluster.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+
+/* Durations are capped at a little over a year, which is effectively unlimited and cannot overflow in milliseconds. */
+#define SECONDS_MAX 40000000
+
+char *cluster_make_params(const char *first, const char *second, bool is_forced)
+{
+    const char *const texts[] = {first, second};
+    cJSON *params = cJSON_CreateStringArray(texts, second != NULL ? 2 : 1);
+    const bool is_whole = !is_forced || cJSON_AddItemToArray(params, cJSON_CreateTrue());
+    char *text = is_whole ? cJSON_PrintUnformatted(params) : NULL;
+    cJSON_Delete(params);
+    if (text == NULL) {
+        fprintf(stderr, "conductorctl: out of memory\n");
+        exit(CTL_REFUSED);
+    }
+    return text;
+}
+
+uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s)
+{
+    const uint64_t seconds = digits != NULL ? strtoull(digits, NULL, 10) : default_s;
+    return (seconds < SECONDS_MAX ? seconds : SECONDS_MAX) * 1000;
+}
+
+void cluster_print_line(const struct ctl_request *req, const char *fmt, ...)
+{
+    FILE *out = req->is_json ? stderr : stdout;
+    va_list args;
+    va_start(args, fmt);
+    vfprintf(out, fmt, args);
+    va_end(args);
+    fputc('\n', out);
+    (void)fflush(out);
+}
+
+void cluster_print_done(const struct ctl_request *req)
+{
+    printf("%s\n", req->is_json ? "null" : "done");
+}
