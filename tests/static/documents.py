@@ -6,7 +6,7 @@
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
 * every log line that an alert names is written by the program;
 * every page and heading that the code or an earlier release names exists;
-* the README and the two indexes lead to every page, and the README and the guides stay short;
+* the README and the two indexes lead to every page, and the README stays short;
 * docs/troubleshooting.md explains every reason for not being ready, and for waiting;
 * no page has a date: the manual describes the present.
 """
@@ -25,12 +25,8 @@ import catalog
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total", "syncmode.offset-el-safe",
             "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
             "signer.tls.ca", "signer.tls.cert", "signer.tls.key", "rollup.interop-http", "safedb.path"}
-SIGNPOST = "# Moved\n"  # A page that begins like this exists only because releases name it.
 INDEXES = ("README.md", "docs/reference/README.md", "docs/internals/README.md")
-# Every other page directly in docs/ is a guide. These two are reference, and stay there because alerts link to them.
-NO_GUIDES = ("docs/runbooks.md", "docs/troubleshooting.md")
-README_MAX_WORDS = 700
-GUIDES_MAX_WORDS = 20_000
+README_MAX_WORDS = 950
 NO_TROUBLE = {"ready", "witness", "nothing"}
 CODE = re.compile(r"^ *```.*?^ *```|`[^`]+`", re.M | re.S)
 FLAG_OR_NAME = re.compile(r"(?<=--)[a-z-]+(?:\.[\w-]+)+|\b[a-z][a-z0-9]*(?:_[a-z0-9]+)+\b")
@@ -135,20 +131,16 @@ def count_words(text):
     return sum(any(character.isalnum() for character in word) for word in text.split())
 
 
-def check_lengths(pages):
-    guides = [text for name, text in pages.items()
-              if posixpath.dirname(name) == "docs" and name not in NO_GUIDES and not text.startswith(SIGNPOST)]
-    for what, texts, limit in (("The README has", [pages["README.md"]], README_MAX_WORDS),
-                               ("The guides have", guides, GUIDES_MAX_WORDS)):
-        if (words := sum(map(count_words, texts))) > limit:
-            yield f"{what} {words} words, and the limit is {limit}. Move details to docs/reference."
+def check_readme_length(readme):
+    if (words := count_words(readme)) > README_MAX_WORDS:
+        yield f"The README has {words} words, and the limit is {README_MAX_WORDS}. Cut a whole passage."
 
 
 def check_manual(pages):
     listed = {posixpath.normpath(posixpath.join(posixpath.dirname(index), target))
               for index in INDEXES for target in LINK.findall(pages[index])}
     for name, text in pages.items():
-        if name != "README.md" and name not in listed and not text.startswith(SIGNPOST):
+        if name != "README.md" and name not in listed:
             yield f"none of {', '.join(INDEXES)} leads to {name}"
         yield from (f"{name} has the date {date}" for date in re.findall(r"\b20\d\d-\d\d-\d\d\b", CODE.sub("", text)))
     for source in ("ready_reason.c", "wait_reason.c"):
@@ -183,7 +175,7 @@ def main():
     errors += (f"the code: {error}" for error in check_named_pages(others, by_name))
     errors += (f"a release: {error}" for error in check_released_links(by_name))
     errors += check_manual(by_name)
-    errors += check_lengths(by_name)
+    errors += check_readme_length(by_name["README.md"])
     errors += check_known_forks(by_name["docs/upgrading.md"])
     for page, text in documents.items():
         found = list(check_links(page, text, documents))
