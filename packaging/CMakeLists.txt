@@ -19,6 +19,12 @@ install(FILES completion/_conductorctl DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/
 install(FILES grafana/op-conductor.json DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor/grafana)
 install(FILES prometheus/op-conductor-alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor/prometheus)
 
+# Every build makes the manual, because a list of its pages would go stale. With the prefix /usr, it is installed where
+# the programs' messages name it (shared/base/manual.h).
+add_custom_target(manual ALL COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/make-manual ${CMAKE_SOURCE_DIR}
+                  ${CMAKE_CURRENT_BINARY_DIR}/pages COMMENT "Making the manual" VERBATIM)
+install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/pages/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor COMPONENT manual)
+
 option(OC_DEBIAN_PACKAGE "Lay the tree out for the Debian package (set by packaging/package)" OFF)
 if(OC_DEBIAN_PACKAGE)
   set(OC_DEBIAN_BUILD "" CACHE STRING "Number of a further build of the same version")
@@ -43,9 +49,6 @@ if(OC_DEBIAN_PACKAGE)
   install(FILES /usr/share/doc/libraft-dev/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright.libraft)
   install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor RENAME copyright)
   install(FILES archive/SOURCES.md DESTINATION ${CMAKE_INSTALL_DATADIR}/op-conductor)
-  # All pages, because they link to each other.
-  install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
-  install(FILES ${CMAKE_SOURCE_DIR}/README.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   configure_file(debian/changelog.in changelog)
   oc_install_compressed(${CMAKE_CURRENT_BINARY_DIR}/changelog changelog.gz ${CMAKE_INSTALL_DATADIR}/doc/op-conductor)
   set(CPACK_GENERATOR DEB)

@@ -16,6 +16,7 @@ add_test(NAME static.check_updates COMMAND python3 -B ${here}/check_updates_test
 set_tests_properties(static.check_updates PROPERTIES SKIP_RETURN_CODE 77)
 add_test(NAME static.generate_test COMMAND python3 -B ${here}/generate_test.py)
 add_test(NAME static.documents COMMAND python3 ${here}/documents.py)
+add_test(NAME static.installed_manual COMMAND python3 -B ${here}/installed_manual.py ${CMAKE_SOURCE_DIR}/build/release)
 add_test(NAME static.runbook_links COMMAND python3 ${here}/runbook_links.py)
 add_test(NAME static.packaging COMMAND python3 ${here}/packaging.py ${CMAKE_SOURCE_DIR}/build/release/bin)
 add_test(NAME static.version COMMAND python3 ${here}/version.py)
