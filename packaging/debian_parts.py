@@ -9,9 +9,11 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import Any
 
+TIMEOUT_S = 3600  # This only ends a command that hangs. On a busy machine, rpmbuild alone takes minutes.
+
 
 def output_of(*command: str | pathlib.Path) -> str:
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=120).stdout.strip()
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=TIMEOUT_S).stdout.strip()
 
 
 def owner(path: str) -> str:
