@@ -43,24 +43,26 @@ class PageTest(unittest.TestCase):
     def test_both_pages_get_the_median(self):
         readme, page, method = self.write([41, 47.4, 99])
         self.assertIn("| 47 ms; Go:", readme)
-        self.assertIn("| 47 ms | 150 ms |", page)
-        self.assertIn("abc1234 on Abacus", page)
-        self.assertIn("| rpcd | not measured |", page)
+        self.assertIn("| 47 ms | 150 ms |", method)
+        self.assertIn("Measured on Abacus", method)
+        self.assertIn("| rpcd | not measured |", method)
+        self.assertIn("| 0 | not measured |", page)
         self.assertIn("| 10 KB | not measured |", method)
         self.assertEqual([prose(readme), prose(page), prose(method)],
                          [prose((ROOT / name).read_text("utf-8")) for name in PAGES])
 
     def test_a_later_run_counts_and_a_miss_is_bold(self):
-        self.assertIn("| **151 ms** | 150 ms |", self.write([47], [151])[1])
+        self.assertIn("| **151 ms** | 150 ms |", self.write([47], [151])[2])
 
     def test_ratios_pair_the_rounds_and_have_a_direction(self):
         relay = "flashblock of 4 KiB to 100 clients"
-        page = self.write([1, 2, 4], others=[("peer: commit json 100 KB p50", [9, 30, 32]),
-                                             ("conductor_leader, 64 connections", [6]), ("nginx, 64 connections", [10]),
-                                             (f"{relay} p99", [2.4]), (f"{relay}, bare sends p99", [2])])[1]
+        others = [("peer: commit json 100 KB p50", [9, 30, 32]),
+                  ("conductor_leader, 64 connections", [6]), ("nginx, 64 connections", [10]),
+                  (f"{relay} p99", [2.4]), (f"{relay}, bare sends p99", [2])]
+        _, page, method = self.write([1, 2, 4], others=others)
         self.assertIn("| 30 ms | 2.0 ms | 9.00 |", page)
-        self.assertIn("| **0.60** | at least 0.7 |", page)
-        self.assertIn("| 2.4 ms | 2.0 ms | 1.20 | at most 1.3 |", page)
+        self.assertIn("| **0.60** | at least 0.7 |", method)
+        self.assertIn("| 2.4 ms | 2.0 ms | 1.20 | at most 1.3 |", method)
 
     def test_a_commit_is_judged_by_the_bare_path_and_the_previous_release(self):
         _, page, method = self.write([2], others=[("floor commit 100 KB p50", [1]),
