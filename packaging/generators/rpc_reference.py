@@ -107,6 +107,9 @@ def check(root: pathlib.Path, methods: dict[str, Method], source: Json) -> Itera
     types += (kind for fields in source["types"].values() for kind, _ in fields.values())
     known = {*PLAIN_TYPES, "any", *source["types"]}
     yield from (f"there is no type {kind}" for kind in types if kind.strip("[]?") not in known)
+    for name, fields in source["page_fields"].items():
+        yield from (f"page_fields has {name}.{field}, which is not described"
+                    for field in fields if field not in source["types"].get(name, {}))
     yield from check_routes(root, source["routes"])
     errors = [error for about in (source, *described.values()) for error in about.get("errors", [])]
     yield from check_messages(root, [*errors, source["leader_error"], source["proxy_error"]])
@@ -239,6 +242,22 @@ def route_section(name: str, route: Json) -> Iterator[str]:
     yield "\n".join(filter(None, ["```", f"$ {command}", answer, "```"]))
 
 
+def page_types(source: Json) -> Json:
+    """The types of the page, with the fields that it shows. A type that only omitted fields have is left out."""
+    types = source["types"]
+    shown = {name: {field: fields[field] for field in source["page_fields"].get(name, fields)}
+             for name, fields in types.items()}
+    nested = {kind.strip("[]?") for fields in types.values() for kind, _ in fields.values()}
+    pending = [result_of(about)[0].strip("[]?") for about in source["methods"].values()] + list(types.keys() - nested)
+    reached = set()
+    while pending:
+        name = pending.pop()
+        if name in types and name not in reached:
+            reached.add(name)
+            pending += (kind.strip("[]?") for kind, _ in shown[name].values())
+    return {name: fields for name, fields in shown.items() if name in reached}
+
+
 def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
     groups = {key: [name for name, about in source["methods"].items() if about["group"] == key]
               for key in source["groups"]}
@@ -260,9 +279,12 @@ def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
     yield "## Routes"
     for name, route in source["routes"].items():
         yield from route_section(name, route)
-    yield "## Types\n\nA later release may add fields and enumerated values."
-    for name, fields in source["types"].items():
+    yield ("## Types\n\nThese are the fields that scripts usually need. `conductorctl call rpc.discover` describes "
+           "every field. A later release may add fields and enumerated values.")
+    for name, fields in page_types(source).items():
         yield f"### {name}"
+        if name in source["page_fields"]:
+            yield "`rpc.discover` describes the other fields of this type."
         yield table(("field", "type", "meaning"),
                     ((f"`{field}`", type_text(kind), meaning) for field, (kind, meaning) in fields.items()))
 
