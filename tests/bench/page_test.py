@@ -42,7 +42,7 @@ class PageTest(unittest.TestCase):
 
     def test_both_pages_get_the_median(self):
         readme, page, method = self.write([41, 47.4, 99])
-        self.assertIn("| 47 ms; Go:", readme)
+        self.assertIn("takes 47 ms (Go:", readme)
         self.assertIn("| 47 ms | 150 ms |", method)
         self.assertIn("Measured on Abacus", method)
         self.assertIn("| rpcd | not measured |", method)

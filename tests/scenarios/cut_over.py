@@ -1,4 +1,4 @@
-"""The change from a running Go op-conductor without shadow mode, as in docs/migrate.md."""
+"""The change from a running Go op-conductor without shadow mode."""
 import pytest
 
 from scene import OutsideNode, cl, scenario, wall_ms
