@@ -52,6 +52,7 @@ static int build(struct rpcd *app)
 {
     client_queue_init(&app->client_queue, &app->loop);
     app->status.config = &app->config.common;
+    app->status.runbook_base_url = app->config.runbook_base_url;
     event_stream_init(&app->event_stream, &app->loop, &app->status);
     web_origins_init(&app->origins, &app->config.allowed_origins);
     app->metrics = metrics_new(&app->status);

@@ -56,6 +56,23 @@ groups:
         labels: {job: OLD_JOB_NAME}
 ```
 
+## Links to the runbooks
+
+The annotation `runbook_url` is empty until you say where you have published this manual, for example in your copy of
+the repository. Load this rule, with the URL of the folder that contains `runbooks.md` and without a trailing slash:
+
+```yaml
+groups:
+  - name: op-conductor-runbooks
+    rules:
+      - record: op_conductor:runbooks
+        expr: vector(1)
+        labels: {base_url: "https://git.example/op-conductor/blob/main/docs"}
+```
+
+Give the conductors the same URL in `--rpc.runbook-base-url`, for the links on the status page. With the Helm chart, the
+value `monitoring.runbookBaseUrl` sets both, and you need no rule.
+
 ## Rules
 
 An alert fires once its condition has held for the `for` duration, and its name links to its runbook. Names with a

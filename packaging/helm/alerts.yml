@@ -1,5 +1,6 @@
-# Alerts on the metrics of op-conductor (docs/reference/metrics.md). Each alert names its runbook twice: the annotation runbook is the
-# path in the source tree, and runbook_file is the path on a conductor's host.
+# Alerts on the metrics of op-conductor (docs/reference/metrics.md). Each alert names its runbook three times: the annotation runbook is the
+# path in the source tree, runbook_file is the path on a conductor's host, and runbook_url is a link. The link is empty until you
+# record the series op_conductor:runbooks with the label base_url (docs/reference/alerts.md).
 #
 # Scrape each cluster under its own job, at least every 30 s. "critical" means that users are affected or are about to be.
 # Planned work raises no fault alert. docs/reference/alerts.md explains both rules.
@@ -66,6 +67,7 @@ groups:
           description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
           runbook: docs/runbooks.md#opconductorclusterdown
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorclusterdown
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorclusterdown{{ end }}'
 
       - alert: OpConductorSuperseded
         expr: max by (job) (op_conductor_superseded) == 1 or max by (job) (op_conductor_other_cluster) == 1
@@ -75,6 +77,7 @@ groups:
           description: "Another cluster of this chain answers at a member's address. If this cluster was not producing blocks, it has halted, and a resume would fork the chain. Run `conductorctl doctor`."
           runbook: docs/runbooks.md#opconductorsuperseded
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsuperseded
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsuperseded{{ end }}'
 
       - alert: OpConductorHalted
         expr: job:op_conductor_halted unless on (job) op_conductor_superseded == 1
@@ -85,6 +88,7 @@ groups:
           description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
           runbook: docs/runbooks.md#opconductorhalted
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhalted
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorhalted{{ end }}'
 
       # A drained or removed node may be down for 30 minutes. A drained one still counts towards the quorum.
       - alert: OpConductorGone
@@ -96,6 +100,7 @@ groups:
           description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
           runbook: docs/runbooks.md#opconductorgone
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgone
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorgone{{ end }}'
 
       # The followers vouch for a leader that Prometheus cannot scrape.
       - alert: OpConductorNoLeader
@@ -107,6 +112,7 @@ groups:
           description: "No block can be committed. An election takes about a second, so quorum is probably lost."
           runbook: docs/runbooks.md#opconductornoleader
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoleader
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornoleader{{ end }}'
 
       - alert: OpConductorTwoLeaders
         expr: sum by (job) (op_conductor_leader) > 1
@@ -117,6 +123,7 @@ groups:
           description: "The job scrapes two clusters, which may be a split brain, or several consecutive scrapes coincided with leadership transfers."
           runbook: docs/runbooks.md#opconductortwoleaders
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwoleaders
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductortwoleaders{{ end }}'
 
       - alert: OpConductorNobodySequences
         expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
@@ -127,6 +134,7 @@ groups:
           description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
           runbook: docs/runbooks.md#opconductornobodysequences
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornobodysequences{{ end }}'
 
       - alert: OpConductorTwoSequence
         expr: sum by (job) (op_conductor_sequencing) > 1
@@ -137,6 +145,7 @@ groups:
           description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
           runbook: docs/runbooks.md#opconductortwosequence
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwosequence
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductortwosequence{{ end }}'
 
       # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
       - alert: OpConductorHeadStandsStill
@@ -148,6 +157,7 @@ groups:
           description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
           runbook: docs/runbooks.md#opconductorheadstandsstill
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorheadstandsstill
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorheadstandsstill{{ end }}'
 
       - alert: OpConductorBlocksNotPublished
         expr: max by (job) (op_conductor_blocks_not_published) == 1
@@ -158,6 +168,7 @@ groups:
           description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
           runbook: docs/runbooks.md#opconductorblocksnotpublished
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblocksnotpublished
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorblocksnotpublished{{ end }}'
 
       - alert: OpConductorGossipMissing
         expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1 unless on (job, instance) instance:op_conductor_maintenance
@@ -168,6 +179,7 @@ groups:
           description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
           runbook: docs/runbooks.md#opconductorgossipmissing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgossipmissing
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorgossipmissing{{ end }}'
 
       - alert: OpConductorPublishingSuspected
         expr: op_conductor_publishing_suspected == 1 unless on (job) op_conductor_blocks_not_published == 1
@@ -177,6 +189,7 @@ groups:
           description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
           runbook: docs/runbooks.md#opconductorpublishingsuspected
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpublishingsuspected
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpublishingsuspected{{ end }}'
 
       - alert: OpConductorEmptyBlocks
         expr: max by (job) (op_conductor_empty_blocks) > 0
@@ -187,6 +200,7 @@ groups:
           description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
           runbook: docs/runbooks.md#opconductoremptyblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoremptyblocks
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductoremptyblocks{{ end }}'
 
       - alert: OpConductorFutureBlocks
         expr: increase(op_conductor_future_blocks_rejected_total[10m]) > 0
@@ -196,6 +210,7 @@ groups:
           description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
           runbook: docs/runbooks.md#opconductorfutureblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorfutureblocks
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorfutureblocks{{ end }}'
 
       - alert: OpConductorSafeHeadStandsStill
         expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance
@@ -206,6 +221,7 @@ groups:
           description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
           runbook: docs/runbooks.md#opconductorsafeheadstandsstill
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsafeheadstandsstill
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsafeheadstandsstill{{ end }}'
 
       - alert: OpConductorBelowSafeMark
         expr: op_conductor_node_below_safe_mark_seconds > 0 unless on (job, instance) instance:op_conductor_maintenance
@@ -216,6 +232,7 @@ groups:
           description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
           runbook: docs/runbooks.md#opconductorbelowsafemark
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbelowsafemark
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbelowsafemark{{ end }}'
 
       - alert: OpConductorL1StandsStill
         expr: op_conductor_node_l1_lag_seconds > 180 unless on (job, instance) instance:op_conductor_maintenance
@@ -226,6 +243,7 @@ groups:
           description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
           runbook: docs/runbooks.md#opconductorl1standsstill
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1standsstill
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1standsstill{{ end }}'
 
       - alert: OpConductorSequencerDrift
         expr: op_conductor_node_l1_lag_seconds > 900 and op_conductor_sequencing == 1
@@ -236,6 +254,7 @@ groups:
           description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
           runbook: docs/runbooks.md#opconductorsequencerdrift
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencerdrift
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencerdrift{{ end }}'
 
       - alert: OpConductorForked
         expr: max by (job) (op_conductor_forked_members) > 0
@@ -246,6 +265,7 @@ groups:
           description: "The cause can be an invalid block, or an L1 reorg that some op-nodes have not seen. `conductorctl doctor` names the nodes."
           runbook: docs/runbooks.md#opconductorforked
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforked
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorforked{{ end }}'
 
       - alert: OpConductorUnsafeReorg
         expr: max by (job) (increase(op_conductor_rewinds_total[10m])) > 0
@@ -255,6 +275,7 @@ groups:
           description: "The chain continues from an older block. The log line `Gave up blocks of the unsafe chain` and `conductorctl events` show the blocks and the reason."
           runbook: docs/runbooks.md#opconductorunsafereorg
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunsafereorg
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorunsafereorg{{ end }}'
 
       - alert: OpConductorBlockRefused
         expr: max by (job) (op_conductor_refused_block_number) > 0
@@ -264,6 +285,7 @@ groups:
           description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
           runbook: docs/runbooks.md#opconductorblockrefused
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblockrefused
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorblockrefused{{ end }}'
 
       - alert: OpConductorReorgUnproven
         expr: max by (job) (op_conductor_unproven_reorg) > 0
@@ -273,6 +295,7 @@ groups:
           description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
           runbook: docs/runbooks.md#opconductorreorgunproven
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorreorgunproven
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorreorgunproven{{ end }}'
 
       - alert: OpConductorOnOrphanedBlocks
         expr: max by (job) (op_conductor_node_on_orphaned_blocks unless op_conductor_replica == 1) > 0
@@ -283,6 +306,7 @@ groups:
           description: "The chain cannot continue until a client rewinds. `conductorctl doctor` names the last valid block."
           runbook: docs/runbooks.md#opconductoronorphanedblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoronorphanedblocks
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductoronorphanedblocks{{ end }}'
 
       - alert: OpConductorStateMismatch
         expr: op_conductor_state_mismatches_total > 0
@@ -292,6 +316,7 @@ groups:
           description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
           runbook: docs/runbooks.md#opconductorstatemismatch
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstatemismatch
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorstatemismatch{{ end }}'
 
       - alert: OpConductorL1EndpointUseless
         expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
@@ -302,6 +327,7 @@ groups:
           description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
           runbook: docs/runbooks.md#opconductorl1endpointuseless
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointuseless
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1endpointuseless{{ end }}'
 
       - alert: OpConductorL1EndpointBehind
         expr: op_conductor_l1_endpoint_lag_blocks > 5 unless op_conductor_l1_endpoint_lag_seconds <= 30
@@ -312,6 +338,7 @@ groups:
           description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
           runbook: docs/runbooks.md#opconductorl1endpointbehind
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1endpointbehind{{ end }}'
 
       - alert: OpConductorKeptBlocksCapped
         expr: op_conductor_kept_capped == 1
@@ -322,6 +349,7 @@ groups:
           description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
           runbook: docs/runbooks.md#opconductorkeptblockscapped
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorkeptblockscapped
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorkeptblockscapped{{ end }}'
 
       # These two alerts wait, so that a rolling change raises neither.
       - alert: OpConductorRollupConfigsDiffer
@@ -333,6 +361,7 @@ groups:
           description: "They disagree about a hard fork or another rule, so they may reject each other's blocks. `conductorctl doctor` says who has which value."
           runbook: docs/runbooks.md#opconductorrollupconfigsdiffer
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrollupconfigsdiffer
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorrollupconfigsdiffer{{ end }}'
 
       - alert: OpConductorExecutionForkDiffers
         expr: op_conductor_execution_fork_left_seconds < Inf
@@ -343,6 +372,7 @@ groups:
           description: "op-node and its execution client schedule different forks. If all members do, the chain stops at that time. `conductorctl doctor` names the fork."
           runbook: docs/runbooks.md#opconductorexecutionforkdiffers
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorexecutionforkdiffers
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorexecutionforkdiffers{{ end }}'
 
       # On the last day, a rolling change has half an hour. In the last hour, it has a minute.
       - alert: OpConductorForkAtRisk
@@ -354,6 +384,7 @@ groups:
           description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
           runbook: docs/runbooks.md#opconductorforkatrisk
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorforkatrisk{{ end }}'
 
       - alert: OpConductorSequencingWindowClosing
         expr: min by (job) (op_conductor_sequencing_window_left_seconds and op_conductor_sequencing_window_used_ratio >= 0.666) > 0
@@ -364,6 +395,7 @@ groups:
           description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher. During a halt, it loads no blocks."
           runbook: docs/runbooks.md#opconductorsequencingwindowclosing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowclosing
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowclosing{{ end }}'
 
       - alert: OpConductorSequencingWindowEnds
         expr: min by (job) (op_conductor_sequencing_window_left_seconds and op_conductor_sequencing_window_used_ratio >= 0.833) unless on (job) max_over_time(op_conductor_sequencing_window_expired[1m]) == 1
@@ -374,6 +406,7 @@ groups:
           description: "The oldest block that is not safe has used five sixths of its sequencing window. op-node then replaces it and all later blocks with empty ones."
           runbook: docs/runbooks.md#opconductorsequencingwindowends
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowends
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowends{{ end }}'
 
       - alert: OpConductorSequencingWindowExpired
         expr: max by (job) (max_over_time(op_conductor_sequencing_window_expired[1m])) == 1
@@ -383,6 +416,7 @@ groups:
           description: "The op-nodes replace every new block with an empty one. That ends only with op-node's recover mode and a working op-batcher."
           runbook: docs/runbooks.md#opconductorsequencingwindowexpired
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowexpired
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowexpired{{ end }}'
 
       - alert: OpConductorHaltKeepsBlocks
         expr: max by (job) (op_conductor_unsafe_blocks) > 0 and on (job) job:op_conductor_halted
@@ -393,6 +427,7 @@ groups:
           description: "op-batcher loads no blocks during a halt, and op-node replaces these blocks when the sequencing window ends. `conductorctl status` says when, and how to post them."
           runbook: docs/runbooks.md#opconductorhaltkeepsblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorhaltkeepsblocks{{ end }}'
 
       - alert: OpConductorMinerApiFailing
         expr: op_conductor_miner_api_failing == 1
@@ -402,6 +437,7 @@ groups:
           description: "It has answered miner_setMaxDASize with an error on which op-batcher exits. Make it serve the miner API, and start op-batcher again."
           runbook: docs/runbooks.md#opconductorminerapifailing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorminerapifailing{{ end }}'
 
       # These limits are those of conductorctl doctor.
       - alert: OpConductorDiskSpaceLow
@@ -413,6 +449,7 @@ groups:
           description: "The Raft storage is on that disk, and often the execution client's data too. All sequencers store the same chain, so their disks fill together."
           runbook: docs/runbooks.md#opconductordiskspacelow
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskspacelow
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordiskspacelow{{ end }}'
 
       - alert: OpConductorDiskAlmostFull
         expr: op_conductor_disk_free_bytes < 0.03 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000) or (op_conductor_disk_free_bytes < 0.1 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000) and op_conductor_disk_left_seconds <= 86400)
@@ -423,6 +460,7 @@ groups:
           description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
           runbook: docs/runbooks.md#opconductordiskalmostfull
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordiskalmostfull{{ end }}'
 
       - alert: OpConductorNoSpare
         expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted_or_catching_up
@@ -433,6 +471,7 @@ groups:
           description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
           runbook: docs/runbooks.md#opconductornospare
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornospare
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornospare{{ end }}'
 
       - alert: OpConductorUnhealthy
         expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted_or_catching_up unless on (job, instance) instance:op_conductor_maintenance
@@ -443,6 +482,7 @@ groups:
           description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
           runbook: docs/runbooks.md#opconductorunhealthy
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunhealthy
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorunhealthy{{ end }}'
 
       - alert: OpConductorPeerLost
         expr: instance_server:op_conductor_silence_seconds > 5 unless (instance_server:op_conductor_silence_seconds < 1800 and op_conductor_peer_drained == 1) unless on (job, instance) op_conductor_removed == 1
@@ -453,6 +493,7 @@ groups:
           description: "The member is down, or there is a network partition. Another failure may lose quorum."
           runbook: docs/runbooks.md#opconductorpeerlost
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpeerlost
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpeerlost{{ end }}'
 
       # A failover hides this fault from users. If there is none, the alerts about the chain page.
       - alert: OpConductorWorkerDown
@@ -464,6 +505,7 @@ groups:
           description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
           runbook: docs/runbooks.md#opconductorworkerdown
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerdown
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorworkerdown{{ end }}'
 
       # Releases up to 0.2.0 count only restarts, including requested ones.
       - alert: OpConductorWorkerRestarted
@@ -474,6 +516,7 @@ groups:
           description: "`conductorctl events` shows the exit reason and the last output."
           runbook: docs/runbooks.md#opconductorworkerrestarted
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerrestarted
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorworkerrestarted{{ end }}'
 
       - alert: OpConductorLeadershipUnsettled
         expr: changes(op_conductor_raft_term[10m]) > 3 unless on (job) job:op_conductor_failovers:increase10m <= 3
@@ -483,6 +526,7 @@ groups:
           description: "Leadership is flapping. Likely causes are packet loss, a slow disk, CPU saturation, or an election timeout that is too short for the network."
           runbook: docs/runbooks.md#opconductorleadershipunsettled
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorleadershipunsettled
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorleadershipunsettled{{ end }}'
 
       - alert: OpConductorCommitsFail
         expr: increase(op_conductor_commits_failed_total[5m]) > 3 unless on (job) max_over_time(job:op_conductor_halted[5m])
@@ -492,6 +536,7 @@ groups:
           description: "The log line `Commit failed` names each block and the reason."
           runbook: docs/runbooks.md#opconductorcommitsfail
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsfail
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcommitsfail{{ end }}'
 
       - alert: OpConductorCommitsSlow
         expr: histogram_quantile(0.99, sum by (job, le) (rate(op_conductor_commit_duration_seconds_bucket[5m]))) > 0.25
@@ -502,6 +547,7 @@ groups:
           description: "op-node times out after one second. op_conductor_commit_stage_duration_seconds shows the latency of each stage."
           runbook: docs/runbooks.md#opconductorcommitsslow
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsslow
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcommitsslow{{ end }}'
 
       - alert: OpConductorDiskBehind
         expr: op_conductor_raft_last_index - op_conductor_raft_durable_index > 8
@@ -512,6 +558,7 @@ groups:
           description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
           runbook: docs/runbooks.md#opconductordiskbehind
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskbehind
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordiskbehind{{ end }}'
 
       - alert: OpConductorLogLags
         expr: op_conductor_log_lag_seconds > 10
@@ -522,6 +569,7 @@ groups:
           description: "The member is not ready. If it is a voter and another one fails, the chain stalls until it has caught up. `conductorctl doctor` names the link or the disk."
           runbook: docs/runbooks.md#opconductorloglags
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglags
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorloglags{{ end }}'
 
       - alert: OpConductorNoSnapshot
         expr: changes(op_conductor_raft_snapshot_index[5m]) == 0 and op_conductor_raft_applied_index > op_conductor_raft_snapshot_index
@@ -532,6 +580,7 @@ groups:
           description: "The Raft log grows without snapshots. On a full disk, the node stops storing blocks once its preallocated log files fill up, which can stall the chain. The log line `Cannot write a snapshot now` gives the reason."
           runbook: docs/runbooks.md#opconductornosnapshot
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornosnapshot
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornosnapshot{{ end }}'
 
       # A short-lived certificate is due later than 14 days before its expiry. Releases up to 0.3.0 have no renewal metric.
       - alert: OpConductorCertificateExpires
@@ -543,6 +592,7 @@ groups:
           description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
           runbook: docs/runbooks.md#opconductorcertificateexpires
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpires
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcertificateexpires{{ end }}'
 
       - alert: OpConductorRpcCertificateExpires
         expr: 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 14 * 86400 unless op_conductor_rpc_certificate_renewal_timestamp_seconds > time()
@@ -553,6 +603,7 @@ groups:
           description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
           runbook: docs/runbooks.md#opconductorrpccertificateexpires
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrpccertificateexpires
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorrpccertificateexpires{{ end }}'
 
       # The certificates of a cluster are usually issued together, so they also expire together.
       - alert: OpConductorCertificateExpiryImminent
@@ -564,6 +615,7 @@ groups:
           description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
           runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcertificateexpiryimminent{{ end }}'
 
       - alert: OpConductorCertificateUnusable
         expr: op_conductor_certificates_refused == 1
@@ -574,6 +626,7 @@ groups:
           description: "The conductor still uses the previous certificates, but a restart would fail. Its log says what is wrong with the files."
           runbook: docs/runbooks.md#opconductorcertificateunusable
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateunusable
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcertificateunusable{{ end }}'
 
       - alert: OpConductorNoFlashblocks
         expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis unless on (job) job:op_conductor_shadowing
@@ -584,6 +637,7 @@ groups:
           description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
           runbook: docs/runbooks.md#opconductornoflashblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoflashblocks
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornoflashblocks{{ end }}'
 
       - alert: OpConductorFlashblocksSourceDown
         expr: op_conductor_flashblocks_source_down == 1 unless on (job, instance) instance:op_conductor_maintenance
@@ -594,6 +648,7 @@ groups:
           description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
           runbook: docs/runbooks.md#opconductorflashblockssourcedown
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorflashblockssourcedown
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorflashblockssourcedown{{ end }}'
 
       - alert: OpConductorPaused
         expr: op_conductor_paused == 1 unless on (job) job:op_conductor_halted
@@ -604,6 +659,7 @@ groups:
           description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
           runbook: docs/runbooks.md#opconductorpaused
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpaused
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpaused{{ end }}'
 
       - alert: OpConductorDrained
         expr: op_conductor_drained == 1
@@ -614,6 +670,7 @@ groups:
           description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
           runbook: docs/runbooks.md#opconductordrained
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordrained
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordrained{{ end }}'
 
       - alert: OpConductorStopped
         expr: op_conductor_stopped == 1
@@ -624,6 +681,7 @@ groups:
           description: "The node still votes, but will not sequence until its service is restarted."
           runbook: docs/runbooks.md#opconductorstopped
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstopped
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorstopped{{ end }}'
 
       - alert: OpConductorNodeStopped
         expr: op_conductor_node_stopped == 1 unless op_conductor_drained == 1
@@ -634,6 +692,7 @@ groups:
           description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
           runbook: docs/runbooks.md#opconductornodestopped
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornodestopped
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornodestopped{{ end }}'
 
       - alert: OpConductorOverridden
         expr: op_conductor_leader_overridden == 1
@@ -644,6 +703,7 @@ groups:
           description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
           runbook: docs/runbooks.md#opconductoroverridden
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoroverridden
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductoroverridden{{ end }}'
 
       - alert: OpConductorVersionsDiffer
         expr: count by (job) (count by (job, version) (op_conductor_info)) > 1
@@ -654,6 +714,7 @@ groups:
           description: "A rolling upgrade or rollback may be unfinished."
           runbook: docs/runbooks.md#opconductorversionsdiffer
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorversionsdiffer
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorversionsdiffer{{ end }}'
 
       - alert: OpConductorLogLost
         expr: increase(op_conductor_log_lines_dropped_total[10m]) > 0
@@ -663,3 +724,4 @@ groups:
           description: "The log collector reads too slowly, and the conductor drops lines instead of blocking."
           runbook: docs/runbooks.md#opconductorloglost
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglost
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorloglost{{ end }}'

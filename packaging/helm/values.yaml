@@ -145,6 +145,9 @@ monitoring:
   # enable the alerts in each release. The other alerts cover all clusters, and Alertmanager merges the duplicates.
   serviceMonitor: false
   alerts: false
+  # The URL of the folder in which you have published runbooks.md. The alerts and the status page then link to it.
+  # A change restarts the pods, one at a time.
+  runbookBaseUrl: ""
   # A ConfigMap for Grafana's sidecar.
   dashboard: false
   # The labels that your Prometheus selects.

@@ -27,6 +27,7 @@ struct shadow_status {
 
 struct status {
     const struct config_common *config;
+    const char *runbook_base_url; /* The value of --rpc.runbook-base-url. NULL means the same as "". */
     struct page_reader *pages[ROLE_RELAY + 1]; /* Indexed by the owner's role. Use the functions below to read them. */
     bool is_consensus_down;                    /* The channel to consensus has closed, so its page counts as stale. */
     struct event_reader *events;               /* The event ring, or NULL until the supervisor has sent it. */

@@ -90,6 +90,8 @@ void status_page_put_summary(const struct status *s, struct text *o)
         put_verdict(&decoded, report, o);
     else
         o->failed = true;
+    text_put(o, ",\"runbook_base_url\":");
+    text_add_json(o, s->runbook_base_url != NULL ? s->runbook_base_url : "");
     free(report);
     cJSON_Delete(json);
 }

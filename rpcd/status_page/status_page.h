@@ -14,8 +14,8 @@ void status_page_serve(const struct status *s, struct event_stream *stream, stru
 
 #define PAGE_EVENTS_SHOWN 60
 /* Opens a JSON object, which the caller closes, and writes these fields: time_ms, status (as conductor_status), level
- * ("good", "warn" or "bad"), verdict (a sentence), states and state_codes (one for each of status.servers), and
- * next_step (doctor's most important finding, or null). */
+ * ("good", "warn" or "bad"), verdict (a sentence), states and state_codes (one for each of status.servers),
+ * next_step (doctor's most important finding, or null), ahead and runbook_base_url. */
 void status_page_put_summary(const struct status *s, struct text *out);
 
 #endif

@@ -202,7 +202,8 @@
     const first = heads[0], newest = heads[heads.length - 1];
     const every = heads.length > 1 && newest[1] > first[1] ? (newest[0] - first[0]) / (newest[1] - first[1]) : 0;
     blockMs = every;
-    const fine = commits.filter(c => c.ok).map(c => c.us).sort((a, b) => a - b);
+    // Only the leader commits. The commits that another node remembers are from a time when it led.
+    const fine = commits.filter(c => c.ok && status.leader.id === self).map(c => c.us).sort((a, b) => a - b);
     const [behind, unit] = status.safe_head ? age(status.safe_lag_s).split(' ') : ['–', ''];
     const ms = us => (us / 1e3).toFixed(us < 1e5 ? 1 : 0);
     const sinceMs = status.last_block_age_ms, isLate = sinceMs > (every ? Math.max(3 * every, 3000) : 15000);
@@ -271,12 +272,28 @@
 
   const sentence = text => /^(op-|conductor|--)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
   const span = seconds => seconds < 172800 ? age(seconds) : (seconds / 86400).toFixed(1) + ' days';
+  // The page has no scheme check of its own, because op-conductor starts only with an http or https base URL.
+  function runbookOf(finding, textWithoutLink) {
+    if (!last.runbook_base_url) return textWithoutLink;
+    return make('a', { href: last.runbook_base_url + '/runbooks.md#' + finding.code, target: '_blank', rel: 'noreferrer' }, 'Runbook: ' + finding.code);
+  }
+  // Keeps a link that has not changed. If a poll replaced it between the press and the release of a click, the click
+  // would be lost, and so would the keyboard's focus.
+  function showParagraphs(box, paragraphs) {
+    paragraphs.forEach((p, i) => {
+      const old = box.children[i];
+      if (!old) box.append(p);
+      else if (!old.lastChild.isEqualNode(p.lastChild) || old.className !== p.className) old.replaceWith(p);
+      else say(old.firstChild, p.firstChild.textContent);
+    });
+    while (box.children.length > paragraphs.length) box.lastChild.remove();
+  }
   function showOutlook(status, ahead, next) {
     const fork = status.next_fork, further = ahead.filter(f => f.text !== next?.text), unposted = status.sequencing_window;
     const isHeldBack = unposted?.unsafe_blocks > 0 && !unposted.expired;
     say(byId('halt').querySelector('.unposted'), isHeldBack ? 'Blocks that are not on L1 yet: ' + count(unposted.unsafe_blocks) + '. op-node replaces them with empty ones in about ' + span(unposted.left_s) + '.' : '');
     byId('ahead').hidden = further.length === 0;
-    byId('ahead').querySelector('div').replaceChildren(...further.map(f => make('p', { class: f.severity === 'error' ? 's-bad' : 's-warn' }, sentence(f.text) + '. Runbook: ' + f.code)));
+    showParagraphs(byId('ahead').querySelector('div'), further.map(f => make('p', { class: f.severity === 'error' ? 's-bad' : 's-warn' }, sentence(f.text) + '. ', runbookOf(f, 'Runbook: ' + f.code))));
     byId('fork').hidden = !fork;
     if (!fork) return;
     const total = fork.ready.length + fork.not_ready.length + fork.unchecked.length;
@@ -298,7 +315,8 @@
     byId('next').querySelector('.found').hidden = next.check === 'halt'; // that stands just above
     say(byId('next').querySelector('.found'), next.text);
     say(byId('next').querySelector('.fix'), sentence(next.fix));
-    say(byId('next').querySelector('.runbook'), 'Runbook on this node: /usr/share/doc/op-conductor/runbooks.md#' + next.code);
+    const runbook = runbookOf(next, 'Runbook on this node: /usr/share/doc/op-conductor/runbooks.md#' + next.code);
+    showParagraphs(byId('next').querySelector('.runbook'), [make('p', {}, runbook)]);
   }
 
   function levelOf(e) {

@@ -122,6 +122,7 @@ struct config_rpcd {
     /* How long rpcd holds a commit during an election, a leadership transfer or a restart of consensus. */
     uint64_t commit_hold_ms;
     char go_rpc[CONFIG_URL_SIZE]; /* The value of --shadow.go-rpc. */
+    char runbook_base_url[CONFIG_URL_SIZE];
     uint32_t enable_proxy;
     uint32_t status_page;
     /* The number of entries in jwt_secrets, or 0 if authentication is off. New tokens are derived from the first

@@ -436,6 +436,23 @@ static int check_body_limit_mb(const struct check *c)
     return 0;
 }
 
+/* The status page shows this URL to every reader, and appends a file name to it. The messages do not repeat the value,
+ * because it may contain a password. */
+static int check_runbook_base_url(const struct check *c)
+{
+    char *url = c->opts->runbook_base_url;
+    if (*url == '\0')
+        return 0;
+    url_lower_scheme(url);
+    const bool is_web = strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
+    if (!is_web || *url_find_server(url).host == '\0' || strpbrk(url, "@?# \t\r\n") != NULL)
+        return FAIL_CONFIG(c, "invalid rpc config: --rpc.runbook-base-url must be the http:// or https:// URL of the "
+                              "folder with the manual, without '@', '?', '#' or whitespace");
+    if (url[strlen(url) - 1] == '/')
+        url[strlen(url) - 1] = '\0';
+    return 0;
+}
+
 static int check_rpc(const struct check *c)
 {
     struct options *o = c->opts;
@@ -448,7 +465,7 @@ static int check_rpc(const struct check *c)
     if (*o->rpc_tls_cert == '\0' && o->rpc_tls_allow_plain)
         options_warn(o, "", "Flag rpc.tls.allow-plain has no effect without --rpc.tls.cert and --rpc.tls.key");
     o->admin_socket_given = given_text(c->given, "rpc.admin-socket") != NULL;
-    if (check_secret(c) != 0 || check_body_limit_mb(c) != 0 ||
+    if (check_secret(c) != 0 || check_body_limit_mb(c) != 0 || check_runbook_base_url(c) != 0 ||
         options_read_origins(o, c->given, c->err, c->err_size) != 0)
         return OC_ESYNTAX;
     if (o->admin_socket[0] != '\0' && o->admin_socket[0] != '/')

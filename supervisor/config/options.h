@@ -116,6 +116,7 @@ struct options {
     uint32_t rpc_port; /* If 0, the system picks a port. */
     bool rpc_enable_proxy;
     bool rpc_status_page;
+    char runbook_base_url[CONFIG_URL_SIZE]; /* It has no trailing slash, and is "" if not set. */
     struct origin_list allowed_origins;
     uint64_t rpc_max_body_bytes;
     uint64_t commit_timeout_ms;

@@ -109,6 +109,7 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
     pack_string(ret->node_rpc, sizeof ret->node_rpc, opts->node_rpc);
     pack_string(ret->execution_rpc, sizeof ret->execution_rpc, opts->execution_rpc);
     pack_string(ret->go_rpc, sizeof ret->go_rpc, opts->go_rpc);
+    pack_string(ret->runbook_base_url, sizeof ret->runbook_base_url, opts->runbook_base_url);
     ret->max_body_bytes = opts->rpc_max_body_bytes;
     ret->commit_timeout_ms = opts->commit_timeout_ms;
     ret->commit_hold_ms = min_u64(opts->commit_timeout_ms * 4 / 5, COMMIT_HOLD_MAX_MS);

@@ -167,6 +167,7 @@ tests:
               description: "The conductor or its host is down, or unreachable from Prometheus. A cluster of three voters tolerates one failure."
               runbook: docs/runbooks.md#opconductorgone
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgone
+              runbook_url: ""
   - name: an election is no alarm; a lost majority is
     interval: 5s
     input_series:
@@ -183,6 +184,7 @@ tests:
               description: "No block can be committed. An election takes about a second, so quorum is probably lost."
               runbook: docs/runbooks.md#opconductornoleader
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoleader
+              runbook_url: ""
   - name: two clusters under one job
     interval: 5s
     input_series:
@@ -199,6 +201,7 @@ tests:
               description: "The job scrapes two clusters, which may be a split brain, or several consecutive scrapes coincided with leadership transfers."
               runbook: docs/runbooks.md#opconductortwoleaders
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwoleaders
+              runbook_url: ""
   - name: nobody sequences
     interval: 5s
     input_series:
@@ -215,6 +218,7 @@ tests:
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
+              runbook_url: ""
   - name: two sequence
     interval: 5s
     input_series:
@@ -231,6 +235,7 @@ tests:
               description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
               runbook: docs/runbooks.md#opconductortwosequence
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductortwosequence
+              runbook_url: ""
   - name: the head stands still, on all nodes or on one
     interval: 5s
     input_series:
@@ -247,6 +252,7 @@ tests:
               description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
               runbook: docs/runbooks.md#opconductorheadstandsstill
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorheadstandsstill
+              runbook_url: ""
   - name: batches stop, an L1 endpoint stands still, and one node is on another branch
     interval: 5s
     input_series:
@@ -266,6 +272,7 @@ tests:
               description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
               runbook: docs/runbooks.md#opconductorsafeheadstandsstill
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsafeheadstandsstill
+              runbook_url: ""
       - {eval_time: 3m, alertname: OpConductorL1StandsStill}
       - eval_time: 4m10s
         alertname: OpConductorL1StandsStill
@@ -276,6 +283,7 @@ tests:
               description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
               runbook: docs/runbooks.md#opconductorl1standsstill
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1standsstill
+              runbook_url: ""
       - {eval_time: 1m30s, alertname: OpConductorForked}
       - eval_time: 2m
         alertname: OpConductorForked
@@ -286,6 +294,7 @@ tests:
               description: "The cause can be an invalid block, or an L1 reorg that some op-nodes have not seen. `conductorctl doctor` names the nodes."
               runbook: docs/runbooks.md#opconductorforked
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforked
+              runbook_url: ""
   - name: acknowledged blocks were given up
     interval: 5s
     input_series:
@@ -301,6 +310,7 @@ tests:
               description: "The chain continues from an older block. The log line `Gave up blocks of the unsafe chain` and `conductorctl events` show the blocks and the reason."
               runbook: docs/runbooks.md#opconductorunsafereorg
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunsafereorg
+              runbook_url: ""
       - {eval_time: 13m, alertname: OpConductorUnsafeReorg}
   - name: most op-nodes refuse a block
     interval: 5s
@@ -318,6 +328,7 @@ tests:
               description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
               runbook: docs/runbooks.md#opconductorblockrefused
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblockrefused
+              runbook_url: ""
   - name: nobody can prove a reorg
     interval: 5s
     input_series:
@@ -333,6 +344,7 @@ tests:
               description: "An op-node rewound its unsafe head, but no quorum can confirm an L1 reorg. `conductorctl doctor` on the leader shows how to check L1 and recover."
               runbook: docs/runbooks.md#opconductorreorgunproven
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorreorgunproven
+              runbook_url: ""
   - name: the clients stay on orphaned blocks, after a reorg that they followed in time
     interval: 5s
     input_series:
@@ -350,6 +362,7 @@ tests:
               description: "The chain cannot continue until a client rewinds. `conductorctl doctor` names the last valid block."
               runbook: docs/runbooks.md#opconductoronorphanedblocks
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoronorphanedblocks
+              runbook_url: ""
   - name: a safe head stays below the safe mark
     interval: 5s
     input_series:
@@ -365,6 +378,7 @@ tests:
               description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
               runbook: docs/runbooks.md#opconductorbelowsafemark
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbelowsafemark
+              runbook_url: ""
   - name: the replicated state fails a check
     interval: 5s
     input_series:
@@ -380,6 +394,7 @@ tests:
               description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
               runbook: docs/runbooks.md#opconductorstatemismatch
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstatemismatch
+              runbook_url: ""
       - {eval_time: 2m, alertname: OpConductorStateMismatch}
   - name: an L1 endpoint is silent, or of another chain
     interval: 5s
@@ -397,12 +412,14 @@ tests:
               description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
               runbook: docs/runbooks.md#opconductorl1endpointuseless
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointuseless
+              runbook_url: ""
           - exp_labels: {severity: warning, job: conductors, instance: b, state: other_chain}
             exp_annotations:
               summary: "The L1 endpoint of b is unusable (state: other_chain)"
               description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
               runbook: docs/runbooks.md#opconductorl1endpointuseless
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointuseless
+              runbook_url: ""
   - name: an L1 endpoint is stuck
     interval: 5s
     input_series:
@@ -421,6 +438,7 @@ tests:
               description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
               runbook: docs/runbooks.md#opconductorl1endpointbehind
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
+              runbook_url: ""
   - name: the kept blocks reach their cap
     interval: 5s
     input_series:
@@ -436,6 +454,7 @@ tests:
               description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
               runbook: docs/runbooks.md#opconductorkeptblockscapped
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorkeptblockscapped
+              runbook_url: ""
   - name: nobody could take over
     interval: 5s
     input_series:
@@ -453,6 +472,7 @@ tests:
               description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
               runbook: docs/runbooks.md#opconductornospare
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornospare
+              runbook_url: ""
   - name: one node is unhealthy
     interval: 5s
     input_series:
@@ -468,6 +488,7 @@ tests:
               description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
               runbook: docs/runbooks.md#opconductorunhealthy
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunhealthy
+              runbook_url: ""
   - name: a peer is not heard
     interval: 5s
     input_series:
@@ -483,6 +504,7 @@ tests:
               description: "The member is down, or there is a network partition. Another failure may lose quorum."
               runbook: docs/runbooks.md#opconductorpeerlost
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpeerlost
+              runbook_url: ""
   - name: a worker is restarted, another stays down
     interval: 5s
     input_series:
@@ -500,6 +522,7 @@ tests:
               description: "`conductorctl events` shows the exit reason and the last output."
               runbook: docs/runbooks.md#opconductorworkerrestarted
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerrestarted
+              runbook_url: ""
       - eval_time: 3m
         alertname: OpConductorWorkerDown
         exp_alerts:
@@ -509,6 +532,7 @@ tests:
               description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
               runbook: docs/runbooks.md#opconductorworkerdown
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorworkerdown
+              runbook_url: ""
   - name: elections follow each other
     interval: 5s
     input_series:
@@ -524,6 +548,7 @@ tests:
               description: "Leadership is flapping. Likely causes are packet loss, a slow disk, CPU saturation, or an election timeout that is too short for the network."
               runbook: docs/runbooks.md#opconductorleadershipunsettled
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorleadershipunsettled
+              runbook_url: ""
   - name: commits fail
     interval: 5s
     input_series:
@@ -539,6 +564,7 @@ tests:
               description: "The log line `Commit failed` names each block and the reason."
               runbook: docs/runbooks.md#opconductorcommitsfail
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsfail
+              runbook_url: ""
   - name: commits are slow
     interval: 5s
     input_series:
@@ -557,6 +583,7 @@ tests:
               description: "op-node times out after one second. op_conductor_commit_stage_duration_seconds shows the latency of each stage."
               runbook: docs/runbooks.md#opconductorcommitsslow
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcommitsslow
+              runbook_url: ""
   - name: the disk does not keep up
     interval: 5s
     input_series:
@@ -573,6 +600,7 @@ tests:
               description: "The disk writes the Raft log more slowly than blocks arrive. Check its fsync latency with `conductorctl bench-disk`."
               runbook: docs/runbooks.md#opconductordiskbehind
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskbehind
+              runbook_url: ""
   - name: one log keeps lagging, one catches up after a restart, and one lags a little
     interval: 5s
     input_series:
@@ -590,6 +618,7 @@ tests:
               description: "The member is not ready. If it is a voter and another one fails, the chain stalls until it has caught up. `conductorctl doctor` names the link or the disk."
               runbook: docs/runbooks.md#opconductorloglags
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglags
+              runbook_url: ""
   - name: a disk without room for snapshots; and one whose newest has all that there is
     interval: 5s
     input_series:
@@ -608,6 +637,7 @@ tests:
               description: "The Raft log grows without snapshots. On a full disk, the node stops storing blocks once its preallocated log files fill up, which can stall the chain. The log line `Cannot write a snapshot now` gives the reason."
               runbook: docs/runbooks.md#opconductornosnapshot
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornosnapshot
+              runbook_url: ""
   - name: a halt is no fault, but what stays after it is
     interval: 5s
     input_series:
@@ -635,6 +665,7 @@ tests:
               description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
               runbook: docs/runbooks.md#opconductorhalted
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhalted
+              runbook_url: ""
       - {eval_time: 9m, alertname: OpConductorNobodySequences}
       - {eval_time: 9m, alertname: OpConductorHeadStandsStill}
       - {eval_time: 9m, alertname: OpConductorUnhealthy}
@@ -652,6 +683,7 @@ tests:
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
+              runbook_url: ""
       - eval_time: 11m
         alertname: OpConductorHeadStandsStill
         exp_alerts:
@@ -661,6 +693,7 @@ tests:
               description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
               runbook: docs/runbooks.md#opconductorheadstandsstill
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorheadstandsstill
+              runbook_url: ""
   - name: one paused node, or one that has missed the end of a halt, hides nothing
     interval: 5s
     input_series:
@@ -684,6 +717,7 @@ tests:
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
+              runbook_url: ""
   - name: the halt of another cluster hides nothing
     interval: 5s
     input_series:
@@ -699,6 +733,7 @@ tests:
               description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductornobodysequences
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornobodysequences
+              runbook_url: ""
   - name: log lines are lost
     interval: 5s
     input_series:
@@ -714,6 +749,7 @@ tests:
               description: "The log collector reads too slowly, and the conductor drops lines instead of blocking."
               runbook: docs/runbooks.md#opconductorloglost
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglost
+              runbook_url: ""
   - name: the leader's builder falls silent, and a follower's relay is down
     interval: 5s
     input_series:
@@ -733,6 +769,7 @@ tests:
               description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
               runbook: docs/runbooks.md#opconductornoflashblocks
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoflashblocks
+              runbook_url: ""
       - {eval_time: 4m, alertname: OpConductorWorkerDown}
       - {eval_time: 4m, alertname: OpConductorFlashblocksSourceDown}
       - eval_time: 6m
@@ -744,6 +781,7 @@ tests:
               description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
               runbook: docs/runbooks.md#opconductorflashblockssourcedown
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorflashblockssourcedown
+              runbook_url: ""
   - name: blocks not published
     interval: 5s
     input_series:
@@ -759,6 +797,7 @@ tests:
               description: "No follower receives the leader's blocks by gossip, so nodes outside the cluster probably see a stalled chain. Check the signer and the P2P network."
               runbook: docs/runbooks.md#opconductorblocksnotpublished
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblocksnotpublished
+              runbook_url: ""
   - name: gossip missing
     interval: 5s
     input_series:
@@ -774,6 +813,7 @@ tests:
               description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
               runbook: docs/runbooks.md#opconductorgossipmissing
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgossipmissing
+              runbook_url: ""
   - name: publishing suspected
     interval: 5s
     input_series:
@@ -789,6 +829,7 @@ tests:
               description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
               runbook: docs/runbooks.md#opconductorpublishingsuspected
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpublishingsuspected
+              runbook_url: ""
   - name: empty blocks
     interval: 5s
     input_series:
@@ -804,6 +845,7 @@ tests:
               description: "Its transaction pool is growing, but its blocks contain only deposits. This causes no failover."
               runbook: docs/runbooks.md#opconductoremptyblocks
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoremptyblocks
+              runbook_url: ""
   - name: future blocks rejected
     interval: 5s
     input_series:
@@ -819,6 +861,7 @@ tests:
               description: "The clock of its op-node was over 5 s ahead of a quorum's clocks. Check NTP on that machine."
               runbook: docs/runbooks.md#opconductorfutureblocks
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorfutureblocks
+              runbook_url: ""
   - name: all targets vanish
     interval: 1m
     input_series:
@@ -834,6 +877,7 @@ tests:
               description: "The chain is stalled, unless only Prometheus has lost its access to the cluster. No other alert can detect a stall meanwhile."
               runbook: docs/runbooks.md#opconductorclusterdown
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorclusterdown
+              runbook_url: ""
   - name: the sequencer approaches the maximum drift
     interval: 1m
     input_series:
@@ -850,6 +894,7 @@ tests:
               description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
               runbook: docs/runbooks.md#opconductorsequencerdrift
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencerdrift
+              runbook_url: ""
   - name: both certificates expire within hours
     interval: 1m
     input_series:
@@ -866,6 +911,7 @@ tests:
               description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
               runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
+              runbook_url: ""
 
   - name: a superseded cluster has halted, and a working one only hears another
     interval: 5s
@@ -887,6 +933,7 @@ tests:
               description: &other_cluster "Another cluster of this chain answers at a member's address. If this cluster was not producing blocks, it has halted, and a resume would fork the chain. Run `conductorctl doctor`."
               runbook: docs/runbooks.md#opconductorsuperseded
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsuperseded
+              runbook_url: ""
       - eval_time: 5m
         alertname: OpConductorSuperseded
         exp_alerts:
@@ -897,3 +944,4 @@ tests:
               description: *other_cluster
               runbook: docs/runbooks.md#opconductorsuperseded
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsuperseded
+              runbook_url: ""

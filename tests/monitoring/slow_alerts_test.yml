@@ -19,6 +19,7 @@ tests:
               description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
               runbook: docs/runbooks.md#opconductorcertificateexpires
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpires
+              runbook_url: ""
   - name: short-lived certificates raise no alert until they are due
     interval: 1m
     input_series:
@@ -39,6 +40,7 @@ tests:
               description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
               runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
+              runbook_url: ""
   - name: renewed certificate files that stay unusable
     interval: 1m
     input_series:
@@ -55,6 +57,7 @@ tests:
               description: "The conductor still uses the previous certificates, but a restart would fail. Its log says what is wrong with the files."
               runbook: docs/runbooks.md#opconductorcertificateunusable
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateunusable
+              runbook_url: ""
   - name: switches that an operator forgot
     interval: 5s
     input_series:
@@ -72,6 +75,7 @@ tests:
               description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
               runbook: docs/runbooks.md#opconductorpaused
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpaused
+              runbook_url: ""
       - {eval_time: 4m, alertname: OpConductorStopped}
       - eval_time: 6m
         alertname: OpConductorStopped
@@ -82,6 +86,7 @@ tests:
               description: "The node still votes, but will not sequence until its service is restarted."
               runbook: docs/runbooks.md#opconductorstopped
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstopped
+              runbook_url: ""
       - {eval_time: 4m, alertname: OpConductorOverridden}
       - eval_time: 6m
         alertname: OpConductorOverridden
@@ -92,6 +97,7 @@ tests:
               description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
               runbook: docs/runbooks.md#opconductoroverridden
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoroverridden
+              runbook_url: ""
   - name: a halt of a release without the metric
     interval: 5s
     input_series:
@@ -115,6 +121,7 @@ tests:
               description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
               runbook: docs/runbooks.md#opconductorhalted
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhalted
+              runbook_url: ""
       - {eval_time: 35m, alertname: OpConductorNobodySequences}
       - {eval_time: 35m, alertname: OpConductorHeadStandsStill}
       - {eval_time: 35m, alertname: OpConductorUnhealthy}
@@ -137,6 +144,7 @@ tests:
               description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
               runbook: docs/runbooks.md#opconductordrained
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordrained
+              runbook_url: ""
   - name: an upgrade that was not finished
     interval: 5s
     input_series:
@@ -153,6 +161,7 @@ tests:
               description: "A rolling upgrade or rollback may be unfinished."
               runbook: docs/runbooks.md#opconductorversionsdiffer
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorversionsdiffer
+              runbook_url: ""
   - name: the RPC certificate expires within days
     interval: 1m
     input_series:
@@ -168,6 +177,7 @@ tests:
               description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
               runbook: docs/runbooks.md#opconductorrpccertificateexpires
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrpccertificateexpires
+              runbook_url: ""
   - name: an op-node that was stopped and forgotten
     interval: 1m
     input_series:
@@ -183,6 +193,7 @@ tests:
               description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
               runbook: docs/runbooks.md#opconductornodestopped
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornodestopped
+              runbook_url: ""
   - name: a rolling change for next week's fork takes 50 minutes
     interval: 1m
     input_series:
@@ -212,6 +223,7 @@ tests:
               description: "They disagree about a hard fork or another rule, so they may reject each other's blocks. `conductorctl doctor` says who has which value."
               runbook: docs/runbooks.md#opconductorrollupconfigsdiffer
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrollupconfigsdiffer
+              runbook_url: ""
       - {eval_time: 110m, alertname: OpConductorForkAtRisk}
       - {eval_time: 110m, alertname: OpConductorExecutionForkDiffers}
       - eval_time: 125m
@@ -223,6 +235,7 @@ tests:
               description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
               runbook: docs/runbooks.md#opconductorforkatrisk
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+              runbook_url: ""
   - name: an execution client lacks a fork from 100 minutes before it
     interval: 1m
     input_series:
@@ -240,6 +253,7 @@ tests:
               description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
               runbook: docs/runbooks.md#opconductorforkatrisk
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+              runbook_url: ""
       - eval_time: 65m
         alertname: OpConductorExecutionForkDiffers
         exp_alerts:
@@ -249,6 +263,7 @@ tests:
               description: "op-node and its execution client schedule different forks. If all members do, the chain stops at that time. `conductorctl doctor` names the fork."
               runbook: docs/runbooks.md#opconductorexecutionforkdiffers
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorexecutionforkdiffers
+              runbook_url: ""
   - name: a difference appears ten minutes before the fork
     interval: 1m
     input_series:
@@ -264,6 +279,7 @@ tests:
               description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
               runbook: docs/runbooks.md#opconductorforkatrisk
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
+              runbook_url: ""
   - name: a batch every five hours is normal, and then op-batcher stops
     interval: 1m
     input_series:
@@ -283,6 +299,7 @@ tests:
               description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher. During a halt, it loads no blocks."
               runbook: docs/runbooks.md#opconductorsequencingwindowclosing
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowclosing
+              runbook_url: ""
       - {eval_time: 15m, alertname: OpConductorSequencingWindowEnds}
       - eval_time: 25m
         alertname: OpConductorSequencingWindowEnds
@@ -293,6 +310,7 @@ tests:
               description: "The oldest block that is not safe has used five sixths of its sequencing window. op-node then replaces it and all later blocks with empty ones."
               runbook: docs/runbooks.md#opconductorsequencingwindowends
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowends
+              runbook_url: ""
       - eval_time: 35m
         alertname: OpConductorSequencingWindowExpired
         exp_alerts:
@@ -302,6 +320,7 @@ tests:
               description: "The op-nodes replace every new block with an empty one. That ends only with op-node's recover mode and a working op-batcher."
               runbook: docs/runbooks.md#opconductorsequencingwindowexpired
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowexpired
+              runbook_url: ""
       - {eval_time: 35m, alertname: OpConductorSequencingWindowClosing}
       - {eval_time: 35m, alertname: OpConductorSequencingWindowEnds}
   - name: blocks that are not safe matter only in a halt, and until they are posted
@@ -320,6 +339,7 @@ tests:
               description: "op-batcher loads no blocks during a halt, and op-node replaces these blocks when the sequencing window ends. `conductorctl status` says when, and how to post them."
               runbook: docs/runbooks.md#opconductorhaltkeepsblocks
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
+              runbook_url: ""
       - {eval_time: 85m, alertname: OpConductorHaltKeepsBlocks}
   - name: an execution client lacks the miner API
     interval: 1m
@@ -336,6 +356,7 @@ tests:
               description: "It has answered miner_setMaxDASize with an error on which op-batcher exits. Make it serve the miner API, and start op-batcher again."
               runbook: docs/runbooks.md#opconductorminerapifailing
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
+              runbook_url: ""
   - name: a disk fills, beside a large one with 5 % free and one of unknown size
     interval: 1m
     input_series:
@@ -358,6 +379,7 @@ tests:
               description: "The Raft storage is on that disk, and often the execution client's data too. All sequencers store the same chain, so their disks fill together."
               runbook: docs/runbooks.md#opconductordiskspacelow
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskspacelow
+              runbook_url: ""
       - {eval_time: 18m, alertname: OpConductorDiskAlmostFull}
       - eval_time: 25m
         alertname: OpConductorDiskAlmostFull
@@ -368,6 +390,7 @@ tests:
               description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
               runbook: docs/runbooks.md#opconductordiskalmostfull
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
+              runbook_url: ""
       - eval_time: 35m
         alertname: OpConductorDiskAlmostFull
         exp_alerts:
@@ -377,6 +400,7 @@ tests:
               description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
               runbook: docs/runbooks.md#opconductordiskalmostfull
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
+              runbook_url: ""
   - name: nothing lies ahead of a halted chain whose blocks are all on L1
     interval: 1m
     input_series:

@@ -146,6 +146,8 @@ def follow_a_transfer(c, page, watched):
         old.call("conductor_transferLeaderToServer", new.name, new.consensus_addr)
         check_next_look(page, watched, new)
         c.wait_blocks(2, 20)
+        latency = f"/\\d ms\\s+commit, p50/.test({text_of('#tiles')})"
+        page.wait(latency if new is watched else f"!{latency}", 5, "a commit latency on the leader's tiles only")
     page.wait("/flashblocks(forwarding|standing by)/.test(document.getElementById('facts').textContent)", 5, "the relay")
     assert page.run("document.querySelectorAll('#events li').length") > 5
     check_quiet(page, "live")
@@ -323,6 +325,8 @@ def drain_and_halt(c, page, leader):
     other = next(n for n in c.nodes if n is not leader)
     leader.call("conductor_drain", other.name)
     page.wait(f"{text_of('#next .fix')}.endsWith('conductorctl undrain {other.name}')", 10, "the step after a drain")
+    assert page.run(text_of("#next .runbook")).endswith("/usr/share/doc/op-conductor/runbooks.md#drained")
+    assert page.run("document.links.length") == 0, "there is a link although no base URL is set"
     page.wait(f"{text_of('#picture .drained.warn .state')} === 'drained'", 5, "the drained member")
     leader.call("conductor_undrain", other.name)
     # A page that has not seen two blocks does not know the block time, and marks the last block as late only after 15 s.
@@ -378,9 +382,21 @@ def test_states(clusters, chromium):
         c.wait_blocks(2, 30)
 
 
+def check_runbook_links(page):
+    """Both kinds of finding have a link, and a poll does not replace it under the reader's finger."""
+    assert page.run("document.querySelector('#next a').href") == "https://git.example/docs/runbooks.md#halted"
+    assert page.run("document.querySelector('#ahead a').href").startswith("https://git.example/docs/runbooks.md#")
+    page.run("window.link = document.querySelector('#next a'); link.focus()")
+    page.run(NOTE_LOOKS)
+    page.wait("shown.length > 2", 20, "two more polls")
+    assert page.run("document.activeElement === link")
+    check_quiet(page, "with links")
+
+
 def test_warnings_ahead(clusters, chromium):
     """A halt is the next step, and the page still shows the next fork, who lacks it, and the blocks that wait for L1."""
-    with clusters.running(block_time_ms=500) as c, browser.chromium(chromium) as page:
+    flags = ["--rpc.runbook-base-url=https://git.example/docs/"]
+    with clusters.running(block_time_ms=500, flags=flags) as c, browser.chromium(chromium) as page:
         leader, odd = c.leader(), c.nodes[2]
         page.load(f"http://127.0.0.1:{leader.rpc_port}/")
         time_s = int(time.time()) + 7 * 86400
@@ -394,6 +410,7 @@ def test_warnings_ahead(clusters, chromium):
         page.wait(f"{text_of('#ahead')}.includes('not scheduled on {odd.name}')", 10, "the difference")
         assert "not on L1 yet" in page.run(text_of("#halt")) and "URL of the leader" in page.run(text_of("#next"))
         check_fit(page, "with warnings")
+        check_runbook_links(page)
         odd.node_call("sim_set", {"jovian_time": time_s, "el_jovian_time": time_s})
         page.wait("document.getElementById('ahead').hidden", 30, "the end of the warning")
 

@@ -32,6 +32,9 @@ ACCEPTED = (
     ("monitoring.serviceMonitor=true", "replacement: op-conductor/chain/a}"),
     ("monitoring.alerts=true", "alert: OpConductorNoLeader"),
     ("monitoring.alerts=true,monitoring.serviceMonitor=true", 'job:op_conductor_expected{job="op-conductor/chain/a"}'),
+    ('monitoring.alerts=true,monitoring.runbookBaseUrl="https://a/docs/"',
+     "runbook_url: 'https://a/docs/runbooks.md#opconductornoleader'"),
+    ('monitoring.runbookBaseUrl="https://a/docs"', '"--rpc.runbook-base-url=https://a/docs"'),
     ("monitoring.dashboard=true", '"panels"'),
     ('execution.url="ws://127.0.0.1:8546"', '"--execution.rpc=ws://127.0.0.1:8546"'),
     ('enabled=true,fullnameOverride="b"', "--raft.initial-members=b-0=b-0:50050,"),
@@ -60,6 +63,7 @@ REFUSED = (
     ('image=""', "image is missing"),
     ('l1Url="https://a"', "not both"),
     ('l1Secret="",l1Url="/run/geth.ipc"', "l1Url"),
+    ('monitoring.runbookBaseUrl="git.example/docs"', "runbookBaseUrl"),
     ("replicas=4", "3, 5"),
     ('tlsSecrets="a"', "tlsSecrets"),
     ("opNode.container=null", "each conductor needs its own opNode"),
@@ -80,6 +84,8 @@ REFUSED = (
 ABSENT = (
     ('tlsSecret="a",tokenSecret="a",rpcTlsSecret="a"', "subPath:"),
     (r"reloadableOptions.healthcheck\.interval=7", "--healthcheck.interval"),
+    ('monitoring.alerts=true,monitoring.runbookBaseUrl="https://a/docs"', "{{ with query"),
+    ("replicas=3", "--rpc.runbook-base-url"),
     ("rollout.guard=false", "kind: Role"),
     # A namespace's admin cannot grant this right.
     ("replicas=3", "statefulsets/status"),

@@ -36,6 +36,8 @@ def check_runbooks():
             yield f"the alert {name} does not link to its runbook"
         if not re.search(rf"runbook_file: {MANUAL_DIR}runbooks.md#{name.lower()}\b", rule):
             yield f"the alert {name} does not name the installed file of its runbook"
+        if not re.search(rf"runbook_url: .*/runbooks.md#{name.lower()}\b", rule):
+            yield f"the alert {name} has no runbook_url that leads to its runbook"
 
 
 def check_installed_paths():

@@ -137,6 +137,9 @@ rpc.jwt-secret: /etc/op-conductor/jwt.hex
 rpc.tls.cert: /etc/op-conductor/tls/rpc/pod.crt
 rpc.tls.key: /etc/op-conductor/tls/rpc/pod.key
 {{- end }}
+{{- with .Values.monitoring.runbookBaseUrl }}
+rpc.runbook-base-url: {{ quote . }}
+{{- end }}
 {{- if $sources.options }}
 config: /etc/op-conductor/reloadable.env
 {{- end }}

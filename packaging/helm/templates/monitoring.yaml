@@ -28,6 +28,10 @@ metadata:
 {{- $rules := .Files.Get "alerts.yml" }}
 {{- /* Otherwise OpConductorClusterDown would keep firing for another release that was uninstalled. */}}
 {{- if .Values.monitoring.serviceMonitor }}{{ $rules = replace `job!=""` (printf "job=%q" $job) $rules }}{{ end }}
+{{- with .Values.monitoring.runbookBaseUrl }}
+{{- $link := printf "%s${1}" (trimSuffix "/" .) }}
+{{- $rules = regexReplaceAll `\{\{ with query "op_conductor:runbooks" [^/]*(/runbooks.md#\w+)\{\{ end \}\}` $rules $link }}
+{{- end }}
 spec: {{- $rules | nindent 2 }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}

@@ -130,6 +130,7 @@ static const struct value_case value_cases[] = {
     {"rpc.port", "0", "70000", NULL},
     {"rpc.enable-proxy", "false", "no", NULL},
     {"rpc.status-page", "false", "maybe", NULL},
+    {"rpc.runbook-base-url", "https://git.example/docs", NULL, NULL},
     {"rpc.allowed-origins", "https://dashboard.example", NULL, NULL},
     {"rpc.max-body-size", "0x100000", "64MiB", NULL},
     {"rpc.http-body-limit-mb", "64", "64MB", NULL},
