@@ -110,14 +110,14 @@ const struct command command_table[] = {
               "chain is halted until `resume`, even across restarts.",
      .examples = "conductorctl pause\n"
                  "conductorctl pause --all",
-     .manual = "reference/pauses.md"},
+     .manual = "concepts.md#drain-pause-stop-and-halt"},
     {"unpause", "", 0, 0, 0, METHOD_RESUME, ctl_unpause, .summary = "end the pause of this node, but no ordered halt",
      .description = "Ends the pause of this conductor, including the initial pause of a new cluster, and a halt by "
                     "pausing. A halt that `halt` has ordered stays in force.",
      .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads.",
      .examples = "conductorctl unpause --node seq-2\n"
                  "conductorctl unpause --all",
-     .manual = "reference/pauses.md"},
+     .manual = "concepts.md#drain-pause-stop-and-halt"},
     {"resume", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_resume,
      .summary = "end a halt of the chain and the pause of this node",
      .description = "Ends a halt of the chain, and ends the pause of this conductor, including the initial pause of a "
@@ -127,7 +127,7 @@ const struct command command_table[] = {
               "`unpause`. Resuming a superseded cluster forks the chain, so the command names the fork and asks twice.",
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
-     .manual = "reference/pauses.md"},
+     .manual = "concepts.md#drain-pause-stop-and-halt"},
     {"drain", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_COUNT, ctl_drain,
      .summary = "exclude a member from leadership for maintenance",
      .description =
