@@ -6,18 +6,18 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings reload payload flashblocks doctor bench-disk wait-ready halt pause unpause resume drain undrain stop transfer bootstrap migrate shadow add-voter add-nonvoter demote remove node restart override adopt-head discarded accept-loss backup restore force-new-cluster token pki invite rollout call help'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings payload flashblocks doctor node discarded help reload wait-ready pause unpause drain undrain stop transfer restart backup bootstrap add-voter add-nonvoter demote remove bench-disk migrate shadow token pki invite rollout halt resume override adopt-head accept-loss restore force-new-cluster call'
     case $prev in
         --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
-        shadow) COMPREPLY=($(compgen -W 'hand-back take-over' -- "$cur")); return ;;
         node) COMPREPLY=($(compgen -W 'logs restart start stop' -- "$cur")); return ;;
-        override) COMPREPLY=($(compgen -W 'false true' -- "$cur")); return ;;
-        adopt-head) COMPREPLY=($(compgen -W 'majority' -- "$cur")); return ;;
+        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members migrate node options override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
+        shadow) COMPREPLY=($(compgen -W 'hand-back take-over' -- "$cur")); return ;;
         token) COMPREPLY=($(compgen -W 'batcher node operate read' -- "$cur")); return ;;
         pki) COMPREPLY=($(compgen -W 'init issue' -- "$cur")); return ;;
         rollout) COMPREPLY=($(compgen -W 'guard prepare' -- "$cur")); return ;;
-        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members migrate node override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
+        override) COMPREPLY=($(compgen -W 'false true' -- "$cur")); return ;;
+        adopt-head) COMPREPLY=($(compgen -W 'majority' -- "$cur")); return ;;
         restart) COMPREPLY=($(compgen -W 'consensus healthd rpcd relay' -- "$cur")); return ;;
     esac
     for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
@@ -25,25 +25,27 @@ _conductorctl() {
             -*) ;;
             accept-loss) words='--node --dry-run' ;;
             active) words='--node' ;;
+            add-nonvoter) words='--node' ;;
+            add-voter) words='--node' ;;
             adopt-head) words='--force --dry-run' ;;
             bench-disk) words='--block-time --heartbeat-timeout' ;;
             bootstrap) words='--timeout' ;;
             call) words='--node' ;;
-            demote) words='--force --dry-run' ;;
-            doctor) words='--block-time --heartbeat-timeout --dir' ;;
-            drain) words='--timeout --force' ;;
+            demote) words='--node --force --dry-run' ;;
+            doctor) words='--node --block-time --heartbeat-timeout --dir' ;;
+            drain) words='--node --timeout --force' ;;
             events) words='--node --since --limit --follow' ;;
             flashblocks) words='--follow' ;;
             force-new-cluster) words='--dry-run' ;;
-            halt) words='--reason --timeout' ;;
+            halt) words='--timeout --reason' ;;
             leader) words='--node' ;;
             members) words='--node' ;;
-            migrate) words='--timeout --abort --node-rpc' ;;
-            node) words='--node --rolling --grace -n --follow --timeout --force' ;;
+            migrate) words='--node --timeout --abort --node-rpc' ;;
+            node) words='--node --follow -n --timeout --force --rolling --grace' ;;
             override) words='--node' ;;
             pause) words='--node --all' ;;
             reload) words='--node --all' ;;
-            remove) words='--force --dry-run' ;;
+            remove) words='--node --force --dry-run' ;;
             restart) words='--node' ;;
             restore) words='--dry-run' ;;
             resume) words='--node --all' ;;
@@ -52,10 +54,11 @@ _conductorctl() {
             status) words='--node --watch' ;;
             stop) words='--node' ;;
             timeline) words='--since --limit --follow' ;;
-            transfer) words='--if-healthy --force' ;;
+            transfer) words='--node --force --if-healthy' ;;
+            undrain) words='--node' ;;
             unpause) words='--node --all' ;;
             wait-ready) words='--node --ready --leading --publishing --timeout' ;;
-            add-nonvoter|add-voter|backup|discarded|help|invite|payload|pki|report|rollout|token|undrain) words='' ;;
+            backup|discarded|help|invite|payload|pki|report|rollout|token) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))

@@ -22,19 +22,20 @@ class Help:
 
     def rows(self, heading: str) -> list[list[str]]:
         """The two columns of a section. A command without options has no such section."""
-        return [re.split(r"  +", line, maxsplit=1) for line in self.sections.get(heading, "").splitlines()]
+        unwrapped = re.sub(r"\n +", " ", self.sections.get(heading, ""))
+        return [re.split(r"  +", line, maxsplit=1) for line in unwrapped.splitlines()]
 
 
 def read_help(executable: pathlib.Path, topic: str = "") -> Help:
     text = subprocess.run([executable, *topic.split(), "--help"], check=True, capture_output=True, text=True).stdout
-    sections = re.findall(r"^(\w[\w ]+):\n((?:  .*\n|\n)+)", text, re.M)
+    sections = re.findall(r"^(\w[\w ()]+):\n((?:  .*\n|\n)+)", text, re.M)
     return Help(text.splitlines()[0].partition(" - ")[2],
                 {heading: textwrap.dedent(body).strip() for heading, body in sections})
 
 
-def read_commands(executable: pathlib.Path, general: Help) -> dict[str, Help]:
-    names = re.findall(r"^[a-z-]+(?: [a-z-]+(?= ))?", general.sections["Commands"], re.M)
-    return {name: read_help(executable, name) for name in names}
+def read_commands(executable: pathlib.Path) -> dict[str, Help]:
+    overview = read_help(executable)
+    return {name: read_help(executable, name) for task in overview.sections for name, _ in overview.rows(task)}
 
 
 def markdown_table(heading: str, rows: list[list[str]]) -> str:
@@ -45,12 +46,14 @@ def markdown_options(page: Help) -> str:
     return markdown_table("option", [[f"`{name}`", text] for name, text in page.rows("Options")])
 
 
-def markdown_parts(general: Help, commands: dict[str, Help]) -> Iterator[str]:
+def markdown_parts(overview: Help, general: Help, commands: dict[str, Help]) -> Iterator[str]:
     yield f"# conductorctl\n\n<!-- {NOTICE} -->"
-    yield (f"Use `conductorctl` to {general.summary}. `conductorctl help COMMAND` prints a command's section of this "
+    yield (f"Use `conductorctl` to {overview.summary}. `conductorctl help COMMAND` prints a command's section of this "
            "page. The [glossary](glossary.md) defines the terms.")
-    yield markdown_table("command", [[f"[`{name}`](#{name.replace(' ', '-')})", page.summary]
-                                     for name, page in commands.items()])
+    for task in overview.sections:
+        yield f"**{task}**"
+        yield markdown_table("command", [[f"[`{name}`](#{name.replace(' ', '-')})", summary]
+                                         for name, summary in overview.rows(task)])
     yield f"## Global options\n\n{markdown_options(general)}"
     for heading in GENERAL_SECTIONS:
         yield f"## {heading}"
@@ -81,9 +84,9 @@ def man_lines(text: str) -> str:
     return "\n.br\n".join(roff(f"`{line}`") for line in text.splitlines())
 
 
-def man_parts(general: Help, commands: dict[str, Help]) -> Iterator[str]:
+def man_parts(overview: Help, general: Help, commands: dict[str, Help]) -> Iterator[str]:
     yield f'.\\" {NOTICE}\n.TH CONDUCTORCTL 1 "" "op\\-conductor" "User commands"\n.ad l\n.nh'
-    yield f".SH NAME\nconductorctl \\- {roff(general.summary)}"
+    yield f".SH NAME\nconductorctl \\- {roff(overview.summary)}"
     yield ".SH SYNOPSIS\n.B conductorctl\n.RI [ OPTIONS ]\n.I COMMAND\n.RI [ ARGUMENTS ]\n.SH DESCRIPTION"
     for heading in GENERAL_SECTIONS:
         yield f".SS {heading}\n" + "\n.PP\n".join(map(roff, general.paragraphs(heading)))
@@ -104,6 +107,5 @@ def man_parts(general: Help, commands: dict[str, Help]) -> Iterator[str]:
 
 def render(executable: pathlib.Path) -> tuple[str, str]:
     """Returns the Markdown page and the man page."""
-    general = read_help(executable)
-    commands = read_commands(executable, general)
-    return "\n\n".join(markdown_parts(general, commands)), "\n".join(man_parts(general, commands))
+    pages = read_help(executable), read_help(executable, "options"), read_commands(executable)
+    return "\n\n".join(markdown_parts(*pages)), "\n".join(man_parts(*pages))

@@ -6,21 +6,13 @@ import subprocess
 import textwrap
 
 from . import ctl_reference
-from .files import Files, InputError
+from .files import Files
 
 INERT = "ACCEPTED WITHOUT EFFECT"
 
 
 def run_help(executable):
     return subprocess.run([executable, "--help"], check=True, capture_output=True, text=True).stdout
-
-
-def part(text, heading):
-    """The text below a heading of conductorctl's help."""
-    if heading not in text:
-        raise InputError(f"conductorctl --help has no '{heading.strip()}': build it again "
-                         "(cmake --build --preset release)")
-    return text.split(heading, 1)[1].split("\n\n", 1)[0]
 
 
 def parse_flags(text):
@@ -160,25 +152,25 @@ def man_page(groups, template):
     return template.replace("@FLAGS@", "\n".join(out))
 
 
-def ctl_commands(text):
-    body = part(text, "Commands:\n")
+def ctl_commands(pages):
     words = {}
-    for line in body.splitlines():
-        usage = line.strip().split("  ")[0].split()
-        words.setdefault(usage[0], []).extend(w for argument in usage[1:] for w in argument.split("|") if w.islower())
-    words["help"] = list(words)
+    for page in pages.values():
+        for line in page.sections["Usage"].splitlines():
+            usage = line.split()[1:]
+            words.setdefault(usage[0], []).extend(w for argument in usage[1:] for w in argument.split("|") if w.islower())
+    words["help"] = [*words, "options"]
     return words
 
 
-def ctl_options(text):
+def ctl_options(pages):
     """{option: (value or "", [commands], meaning)}"""
-    body = part(text, "Options of some commands:\n")
-    rows = re.findall(r"^  (-\S+)(?: (\S+))? +([a-z, -]+?): (.*)$", body, re.M)
     options = {}
-    for option, value, names, meaning in rows:
-        options.setdefault(option, (value, [], meaning))[1].extend(names.split(", "))
-        if options[option][2] != meaning:  # defaults differ among the commands
-            options[option] = (*options[option][:2], options[option][2].partition(" (default")[0])
+    for name, page in pages.items():
+        for label, meaning in page.rows("Options"):
+            option, _, value = label.partition(" ")
+            options.setdefault(option, (value, [], meaning))[1].append(name)
+            if options[option][2] != meaning:  # the shortest meaning is the most general, and defaults differ
+                options[option] = (*options[option][:2], min(options[option][2], meaning, key=len).partition(" (default")[0])
     return options
 
 
@@ -223,6 +215,7 @@ complete -F _conductorctl conductorctl
 
 
 def zsh_completion(commands, options):
+    options = {option: (value, names, meaning.replace("'", "'\\''")) for option, (value, names, meaning) in options.items()}
     own = " \\\n    ".join(f"'{option}[{meaning}]{':' + value.lower() + ':' + ('_directories' if value == 'DIR' else '') if value else ''}'"
                           for option, (value, _, meaning) in options.items())
     return f"""#compdef conductorctl
@@ -235,7 +228,7 @@ _arguments '--rpc[URL or socket of the conductor]:url:_files' '--ca[CA for https
 
 def generate(root: pathlib.Path, bin_dir: pathlib.Path) -> Files:
     groups = parse_flags(run_help(bin_dir / "op-conductor"))
-    ctl_help = run_help(bin_dir / "conductorctl")
+    ctl_help = ctl_reference.read_commands(bin_dir / "conductorctl")
     commands, options = ctl_commands(ctl_help), ctl_options(ctl_help)
     ctl_page, ctl_man_page = ctl_reference.render(bin_dir / "conductorctl")
     return {

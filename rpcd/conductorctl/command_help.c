@@ -11,11 +11,18 @@
 
 #define LABEL_SIZE 64
 
-/* Joins a command and its arguments, or an option and its value, into one label. Returns `ret`. */
-static const char *make_label(const char *name, const char *rest, char ret[LABEL_SIZE])
+static const char *const task_headings[TASK_COUNT] = {
+    [TASK_INSPECTION] = "Inspection",
+    [TASK_MAINTENANCE] = "Maintenance",
+    [TASK_MEMBERSHIP] = "Membership",
+    [TASK_SETUP] = "Setup and migration",
+    [TASK_EMERGENCY] = "Emergencies (these can stop the chain or lose blocks)",
+};
+
+const char *command_format_usage(const struct command *form, char ret[COMMAND_USAGE_SIZE])
 {
-    const bool has_rest = rest != NULL && rest[0] != '\0';
-    snprintf(ret, LABEL_SIZE, "%s%s%s", name, has_rest ? " " : "", has_rest ? rest : "");
+    snprintf(ret, COMMAND_USAGE_SIZE, "conductorctl %s%s%s%s", form->name, form->args[0] != '\0' ? " " : "", form->args,
+             option_node_can_be_last_argument(form) ? " [NAME]" : "");
     return ret;
 }
 
@@ -25,43 +32,56 @@ static void print_section(FILE *out, const char *heading, const char *text)
     wrap_print(out, text, 2, COMMAND_HELP_COLUMNS);
 }
 
-/* Lists the commands of a group such as "node", or all commands if `group` is NULL. */
-static void list_commands(FILE *out, const char *group)
+static void print_row(FILE *out, int width, const char *name, const char *text)
 {
-    char label[LABEL_SIZE];
-    fprintf(out, "\nCommands:\n");
-    for (const struct command *c = command_table; c < command_table + command_count; c++)
-        if (group == NULL || command_is_in_group(c, group))
-            fprintf(out, "  %-39s  %s\n", make_label(c->name, c->args, label), c->summary);
+    char label[LABEL_SIZE + 4];
+    snprintf(label, sizeof label, "  %-*s  ", width, name);
+    wrap_print_labelled(out, label, text, COMMAND_HELP_COLUMNS);
 }
 
-static void list_options(FILE *out, bool is_global)
+static void print_summary(FILE *out, const struct command *c)
 {
-    char label[LABEL_SIZE];
-    fprintf(out, "\n%s:\n", is_global ? "Options" : "Options of some commands");
-    for (const struct ctl_option *o = option_table; o < option_table + option_count; o++) {
-        if (is_global && o->commands == NULL)
-            fprintf(out, "  %-9s  %s\n", make_label(o->name, o->value, label), o->help);
-        else if (!is_global && o->commands != NULL)
-            fprintf(out, "  %-17s  %s: %s\n", make_label(o->name, o->value, label), o->commands, o->help);
-    }
+    const bool is_first_form = c->description != NULL;
+    if (is_first_form)
+        print_row(out, 19, c->name, c->summary);
+}
+
+static void print_option(FILE *out, const struct ctl_option *o)
+{
+    char name[LABEL_SIZE];
+    snprintf(name, sizeof name, "%s%s%s", o->name, o->value != NULL ? " " : "", o->value != NULL ? o->value : "");
+    print_row(out, o->commands == NULL ? 9 : 17, name, o->help);
 }
 
 static void print_general_help(FILE *out)
 {
     fprintf(out, "conductorctl - inspect and operate an op-conductor cluster\n\n"
                  "Usage: conductorctl [OPTIONS] COMMAND [ARGUMENTS]\n");
-    list_commands(out, NULL);
-    list_options(out, true);
-    list_options(out, false);
+    for (unsigned task = 0; task < TASK_COUNT; task++) {
+        fprintf(out, "\n%s:\n", task_headings[task]);
+        for (const struct command *c = command_table; c < command_table + command_count; c++)
+            if (c->task == task)
+                print_summary(out, c);
+    }
+    fprintf(out, "\nRun 'conductorctl help COMMAND' for a command's arguments, options and risks.\n"
+                 "Run 'conductorctl help " COMMAND_HELP_OPTIONS "' for --rpc, --json and the exit codes.\n");
+}
+
+static void print_options_help(FILE *out)
+{
+    fprintf(out, "conductorctl - what all commands have in common\n\nOptions:\n");
+    for (const struct ctl_option *o = option_table; o < option_table + option_count; o++)
+        if (o->commands == NULL)
+            print_option(out, o);
     print_section(
         out, "Connection",
         "Without `--rpc`, conductorctl uses `$CONDUCTORCTL_RPC`. If that is not set, it uses the admin socket "
         "(`$OP_CONDUCTOR_RPC_ADMIN_SOCKET` or `" CTL_ADMIN_SOCKET
         "`) if you have access to it, and otherwise `127.0.0.1` with the port `$OP_CONDUCTOR_RPC_PORT` or 8545. "
         "A relative socket path must begin with `.` or end in `.sock`.\n\n"
-        "You can connect to any member. It forwards commands to the leader, or to the members that `--node` or `--all` "
-        "selects.");
+        "You can connect to any member. It forwards commands to the leader, or to the members that you select. "
+        "A command that acts on one member takes its name as an argument or with `--node`: `pause seq-2` and "
+        "`pause --node seq-2` are the same.");
     print_section(
         out, "Input and output",
         "Disruptive commands such as `halt` and `remove` describe their impact and ask for confirmation, twice if "
@@ -76,34 +96,35 @@ static void print_general_help(FILE *out)
                   "3  the conductor is unreachable\n"
                   "4  wait-ready timed out, or doctor or bench-disk found an error\n"
                   "5  doctor or bench-disk found a warning and no error");
-    fprintf(out, "\nRun 'conductorctl help COMMAND' for the details, risks and examples of a command.\n");
 }
 
 static void print_group_help(FILE *out, const char *group)
 {
-    fprintf(out, "Usage: conductorctl %s COMMAND [ARGUMENTS] [OPTIONS]\n", group);
-    list_commands(out, group);
-    fprintf(out, "\nRun 'conductorctl help %s COMMAND' for the details, risks and examples of a command.\n", group);
+    fprintf(out, "Usage: conductorctl %s COMMAND [ARGUMENTS] [OPTIONS]\n\nCommands:\n", group);
+    for (const struct command *c = command_table; c < command_table + command_count; c++)
+        if (command_is_in_group(c, group))
+            print_summary(out, c);
+    fprintf(out, "\nRun 'conductorctl help %s COMMAND' for its arguments, options and risks.\n", group);
 }
 
 static void print_command_options(FILE *out, const struct command *c, bool is_global)
 {
     const char *heading = is_global ? "\nGlobal options:\n" : "\nOptions:\n";
-    char label[LABEL_SIZE];
     for (const struct ctl_option *o = option_table; o < option_table + option_count; o++) {
         if ((o->commands == NULL) != is_global || !option_applies(o, c))
             continue;
-        fprintf(out, "%s  %-*s  %s\n", heading, is_global ? 9 : 17, make_label(o->name, o->value, label), o->help);
+        fprintf(out, "%s", heading);
+        print_option(out, o);
         heading = "";
     }
 }
 
 static void print_command_help(FILE *out, const struct command *c)
 {
-    char label[LABEL_SIZE];
+    char usage[COMMAND_USAGE_SIZE];
     fprintf(out, "conductorctl %s - %s\n\nUsage:\n", c->name, c->summary);
     for (const struct command *form = c; form != NULL; form = command_next_form(form))
-        fprintf(out, "  conductorctl %s\n", make_label(form->name, form->args, label));
+        fprintf(out, "  %s\n", command_format_usage(form, usage));
     print_section(out, "Description", c->description);
     print_section(out, "Risks", c->risks != NULL ? c->risks : "None. The command is read-only.");
     print_command_options(out, c, false);
@@ -124,5 +145,8 @@ void command_print_help(FILE *out, const char *topic)
             return;
         }
     }
-    print_group_help(out, topic);
+    if (strcmp(topic, COMMAND_HELP_OPTIONS) == 0)
+        print_options_help(out);
+    else
+        print_group_help(out, topic);
 }

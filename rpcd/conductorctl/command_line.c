@@ -1,5 +1,6 @@
 /* Parses conductorctl's command line into a request. */
 #include "rpcd/conductorctl/arguments.h"
+#include "rpcd/conductorctl/command_help.h"
 #include "rpcd/conductorctl/command_lookup.h"
 #include "rpcd/conductorctl/option_table.h"
 #include "shared/base/redact.h"
@@ -129,23 +130,52 @@ static int fail_unknown(char *const *words, unsigned count, struct ctl_request *
     return fail(ret, "unknown command '%s': did you mean %s?", typed, similar);
 }
 
+/* A member's name can be an argument or the value of --node. This moves it to where the command `c` reads it. */
+static int place_member_name(const struct command *c, struct ctl_request *req)
+{
+    static const char twice[] = "%s: name the member once, either as an argument or with --node";
+    if (option_node_can_be_last_argument(c) && req->word_count == c->args_max + 1) {
+        /* This is more likely an option with a typographic dash, so it remains a usage error. */
+        if (typing_find_mistake(TYPED_TEXT, req->words[c->args_max]) != NULL)
+            return CTL_OK;
+        if (req->node != NULL)
+            return fail(req, twice, c->name);
+        req->node = req->words[--req->word_count];
+        req->words[req->word_count] = NULL;
+        return req->node[0] != '\0' ? CTL_OK : fail(req, "%s: NAME is empty", c->name);
+    }
+    if ((c->traits & COMMAND_NAME_FIRST) == 0 || req->node == NULL)
+        return CTL_OK;
+    /* Only an address may follow. Otherwise "--node 1 remove 3" would remove member 1, with 3 as the VERSION. */
+    if (req->word_count > 0 && strchr(req->words[0], ':') == NULL)
+        return fail(req, twice, c->name);
+    memmove(req->words + 1, req->words, req->word_count * sizeof *req->words);
+    req->words[0] = (char *)(uintptr_t)req->node;
+    req->word_count++;
+    req->node = NULL;
+    return CTL_OK;
+}
+
 static int parse_command(char *const *words, unsigned count, const struct command **ret_form, struct ctl_request *ret)
 {
     const struct command *named = command_find(words, count);
     if (named == NULL)
         return fail_unknown(words, count, ret);
     const unsigned skip = strchr(named->name, ' ') != NULL ? 2 : 1;
+    ret->word_count = count - skip;
+    memcpy(ret->words, words + skip, (count - skip) * sizeof *words);
+    if (place_member_name(named, ret) != CTL_OK)
+        return CTL_USAGE;
     const struct command *c = named;
-    while (count - skip < c->args_min || count - skip > c->args_max) {
+    while (ret->word_count < c->args_min || ret->word_count > c->args_max) {
+        char usage[COMMAND_USAGE_SIZE];
         const struct command *next = command_next_form(c);
         if (next == NULL)
-            return fail(ret, "usage: conductorctl %s%s%s", c->name, c->args[0] != '\0' ? " " : "", c->args);
+            return fail(ret, "usage: %s", command_format_usage(c, usage));
         c = next;
     }
     *ret_form = c;
     ret->command = c->name;
-    ret->word_count = count - skip;
-    memcpy(ret->words, words + skip, (count - skip) * sizeof *words);
     ret->run = c->run;
     ret->is_dangerous = (c->traits & COMMAND_CONFIRMS) != 0;
     ret->is_for_leader = (c->traits & COMMAND_FOR_LEADER) != 0;
@@ -164,7 +194,8 @@ static int parse_help(char *const *words, unsigned count, struct ctl_request *re
     if (count == 0)
         return CTL_OK;
     const struct command *c = command_find(words, count);
-    if (c == NULL && (count > 1 || !command_is_group(words[0])))
+    const bool is_topic = command_is_group(words[0]) || strcmp(words[0], COMMAND_HELP_OPTIONS) == 0;
+    if (c == NULL && (count > 1 || !is_topic))
         return fail_unknown(words, count, ret);
     ret->command = c != NULL ? c->name : words[0];
     return CTL_OK;
@@ -240,7 +271,7 @@ static int check_combination(struct ctl_request *ret)
     if (ret->is_ready && ret->is_publishing)
         return fail(ret, "--ready and --publishing cannot be combined");
     if (ret->node != NULL && (ret->is_all || ret->is_rolling))
-        return fail(ret, "--node and %s cannot be combined", ret->is_all ? "--all" : "--rolling");
+        return fail(ret, "a member's name and %s cannot be combined", ret->is_all ? "--all" : "--rolling");
     if (ret->is_if_healthy && (ret->is_forced || ret->word_count != 1))
         return fail(ret, "transfer: --if-healthy requires NAME, without an address or --force");
     const bool has_rolling_option = ret->grace != NULL || ret->timeout != NULL || ret->is_forced;
@@ -274,7 +305,7 @@ static int parse_arguments(const struct arguments *args, struct ctl_request *ret
     if (parse_command(args->words, args->count, &form, ret) != CTL_OK)
         return CTL_USAGE;
     for (size_t i = 0; i < option_count; i++) {
-        char commands[256];
+        char commands[320];
         if (!args->is_given[i] || option_is_accepted(option_table[i].name, ret->command))
             continue;
         option_list_commands(option_table[i].name, commands, sizeof commands);

@@ -3,6 +3,14 @@
 #include <ctype.h>
 #include <string.h>
 
+/* What patronictl, etcdctl and similar tools call our commands. */
+static const struct {
+    const char *word, *suggestion;
+} synonyms[] = {
+    {"switchover", "transfer"},  {"failover", "transfer"},     {"move-leader", "transfer"},
+    {"list", "status, members"}, {"health", "status, doctor"}, {"version", "--version"},
+};
+
 bool command_is_in_group(const struct command *c, const char *group)
 {
     const size_t len = strlen(group);
@@ -68,6 +76,12 @@ void command_suggest(const char *typed, char *ret, size_t size)
     for (char *at = word; *at != '\0'; at++)
         *at = (char)tolower((unsigned char)*at);
     ret[0] = '\0';
+    for (size_t i = 0; i < sizeof synonyms / sizeof synonyms[0]; i++) {
+        if (strcmp(word, synonyms[i].word) == 0) {
+            snprintf(ret, size, "%s", synonyms[i].suggestion);
+            return;
+        }
+    }
     for (size_t i = 0; i < command_count && word[0] != '\0' && len < size; i++) {
         const struct command *c = &command_table[i];
         if (command_next_form(c) == NULL && is_similar(c->name, word))

@@ -8,7 +8,7 @@ const struct command command_table[] = {
                     "this node sees them. It also works without a quorum.",
      .examples = "conductorctl status\n"
                  "conductorctl status --watch\n"
-                 "conductorctl status --node seq-2 --json",
+                 "conductorctl status seq-2 --json",
      .manual = "troubleshooting.md#readiness-reasons"},
     {"leader", "", 0, 0, 0, METHOD_LEADER_WITH_ID, NULL, .summary = "show the current leader",
      .description = "Prints the name and consensus address of the Raft leader. Exits with 1 if no leader is known.",
@@ -41,8 +41,9 @@ const struct command command_table[] = {
     {"settings", "", 0, 0, 0, METHOD_SETTINGS, NULL, .summary = "show the settings that are in effect",
      .description = "Lists the settings of the running conductor, and whether changing each one requires a restart. "
                     "Secrets are hidden.",
-     .examples = "conductorctl settings --node seq-2", .manual = "reference/configuration.md"},
-    {"reload", "", 0, 0, 0, METHOD_RELOAD, ctl_reload, .summary = "reload the configuration without a restart",
+     .examples = "conductorctl settings seq-2", .manual = "reference/configuration.md"},
+    {"reload", "", 0, 0, 0, METHOD_RELOAD, ctl_reload, .task = TASK_MAINTENANCE,
+     .summary = "reload the configuration without a restart",
      .description = "Rereads the configuration file, the JWT secret and the certificates. It applies the reloadable "
                     "settings and lists the changed settings that require a restart. An invalid file changes nothing.",
      .risks =
@@ -62,7 +63,7 @@ const struct command command_table[] = {
      .examples = "conductorctl flashblocks\n"
                  "conductorctl flashblocks --follow ws://10.0.0.1:8546/ws ws://10.0.0.2:8546/ws",
      .manual = "flashblocks.md"},
-    {"doctor", "[NAME|URL...]", 0, CTL_WORDS_MAX, 0, METHOD_COUNT, ctl_doctor,
+    {"doctor", "[NAME|URL...]", 0, CTL_WORDS_MAX, COMMAND_NAME_FIRST, METHOD_COUNT, ctl_doctor,
      .summary = "diagnose problems and suggest fixes",
      .description = "Checks the cluster and this node, and prints each problem with its fix. Pass member names or RPC "
                     "URLs to check those conductors as well.\n\n"
@@ -72,7 +73,7 @@ const struct command command_table[] = {
      .examples = "conductorctl doctor\n"
                  "conductorctl doctor seq-2 seq-3 --json",
      .manual = "troubleshooting.md"},
-    {"bench-disk", "DIR", 1, 1, COMMAND_LOCAL, METHOD_COUNT, ctl_bench_disk,
+    {"bench-disk", "DIR", 1, 1, COMMAND_LOCAL, METHOD_COUNT, ctl_bench_disk, .task = TASK_SETUP,
      .summary = "check whether a disk is fast enough for the Raft log",
      .description = "Measures write and fsync latency in DIR. The 99th percentile must be below a quarter of the block "
                     "time, and the median below half the election timeout. "
@@ -80,7 +81,8 @@ const struct command command_table[] = {
      .risks = "The benchmark slows down a running node that uses the same disk.",
      .examples = "sudo conductorctl bench-disk /var/lib/op-conductor --block-time 1000",
      .manual = "planning.md#sizing"},
-    {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .summary = "wait until this node is ready to take over",
+    {"wait-ready", "", 0, 0, 0, METHOD_COUNT, ctl_wait_ready, .task = TASK_MAINTENANCE,
+     .summary = "wait until this node is ready to take over",
      .description =
          "Waits until this node knows a leader and is ready to take over sequencing. Once the chain has begun, its "
          "op-node must also have a head, which it may lack for a while after a start. A witness passes too, as does a "
@@ -89,17 +91,19 @@ const struct command command_table[] = {
          "A ready node can still have a wrong sequencer key. To test that, transfer leadership to it and use "
          "`--publishing`, which also exits with 4 if the node loses leadership.",
      .examples = "conductorctl wait-ready\n"
-                 "conductorctl wait-ready --publishing --node seq-2\n"
+                 "conductorctl wait-ready seq-2 --publishing\n"
                  "conductorctl wait-ready --leading --timeout 120",
      .manual = "upgrading.md"},
-    {"halt", "", 0, 0, COMMAND_CONFIRMS, METHOD_COUNT, ctl_halt, .summary = "halt block production until resume",
+    {"halt", "", 0, 0, COMMAND_CONFIRMS, METHOD_COUNT, ctl_halt, .task = TASK_EMERGENCY,
+     .summary = "halt block production until resume",
      .description = "Records a halt in the Raft log, waits until no sequencer is running, and prints the last block. "
                     "The halt survives restarts and failovers. It requires a quorum, and feature level 4 on every "
                     "member. Exits with 1 if a member that was sequencing is unreachable.",
      .risks = "No block is committed until you run `resume`. A halt stops neither derivation from L1 nor an op-node "
               "that bypasses its conductor.",
      .examples = "conductorctl halt --reason \"bridge exploit\"", .manual = "emergencies.md#halt-the-chain"},
-    {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, .summary = "suspend automatic control of the sequencer",
+    {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, .task = TASK_MAINTENANCE,
+     .summary = "suspend automatic control of the sequencer",
      .description =
          "A paused conductor leaves op-node alone, so that you can work on it manually. It starts no sequencer, and "
          "stops a running one only during a halt or once another node sequences. It still votes and replicates blocks. "
@@ -108,17 +112,18 @@ const struct command command_table[] = {
      .risks = "A paused node does not take over sequencing. A paused leader keeps leadership while its op-node answers "
               "and builds blocks, even if it is unhealthy. If all members are paused and the sequencer stops, the "
               "chain is halted until `resume`, even across restarts.",
-     .examples = "conductorctl pause\n"
+     .examples = "conductorctl pause seq-2\n"
                  "conductorctl pause --all",
      .manual = "concepts.md#drain-pause-stop-and-halt"},
-    {"unpause", "", 0, 0, 0, METHOD_RESUME, ctl_unpause, .summary = "end the pause of this node, but no ordered halt",
+    {"unpause", "", 0, 0, 0, METHOD_RESUME, ctl_unpause, .task = TASK_MAINTENANCE,
+     .summary = "end the pause of this node, but no ordered halt",
      .description = "Ends the pause of this conductor, including the initial pause of a new cluster, and a halt by "
                     "pausing. A halt that `halt` has ordered stays in force.",
      .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads.",
-     .examples = "conductorctl unpause --node seq-2\n"
+     .examples = "conductorctl unpause seq-2\n"
                  "conductorctl unpause --all",
      .manual = "concepts.md#drain-pause-stop-and-halt"},
-    {"resume", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_resume,
+    {"resume", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_resume, .task = TASK_EMERGENCY,
      .summary = "end a halt of the chain and the pause of this node",
      .description = "Ends a halt of the chain, and ends the pause of this conductor, including the initial pause of a "
                     "new cluster. Exits with 1 if no voter may sequence after the halt.",
@@ -128,27 +133,28 @@ const struct command command_table[] = {
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
      .manual = "concepts.md#drain-pause-stop-and-halt"},
-    {"drain", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_COUNT, ctl_drain,
+    {"drain", "NAME", 1, 1, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_COUNT, ctl_drain, .task = TASK_MAINTENANCE,
      .summary = "exclude a member from leadership for maintenance",
      .description =
          "Transfers leadership away from member NAME, and keeps it from sequencing until `undrain`. The member still "
          "votes and replicates blocks. The drain is stored in the Raft log, so it survives restarts.",
      .risks = "A drained member does not take over even if the chain stalls.", .examples = "conductorctl drain seq-3",
      .manual = "everyday.md#node-maintenance"},
-    {"undrain", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_COUNT, ctl_undrain,
-     .summary = "make a drained member eligible for leadership again", .description = "Ends the drain of member NAME.",
+    {"undrain", "NAME", 1, 1, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_COUNT, ctl_undrain,
+     .task = TASK_MAINTENANCE, .summary = "make a drained member eligible for leadership again",
+     .description = "Ends the drain of member NAME.",
      .risks = "The member can become the leader at the next failover, so finish its maintenance first.",
      .examples = "conductorctl undrain seq-3", .manual = "everyday.md#node-maintenance"},
-    {"stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP, NULL,
+    {"stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP, NULL, .task = TASK_MAINTENANCE,
      .summary = "disable sequencing on this node until it restarts",
      .description = "Transfers leadership away and keeps this node from sequencing. The conductor keeps running and "
                     "voting. A paused node neither transfers leadership nor stops a running sequencer. To stop the "
                     "whole chain, use `halt`.",
      .risks = "Only a restart of op-conductor undoes this command. The chain stalls if this node is the leader and no "
               "other voter is ready.",
-     .examples = "conductorctl stop --node seq-3", .manual = "everyday.md#node-maintenance"},
-    {"transfer", "", 0, 0, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER, ctl_transfer,
-     .summary = "transfer leadership to the best-ranked voter",
+     .examples = "conductorctl stop seq-3", .manual = "everyday.md#node-maintenance"},
+    {"transfer", "", 0, 0, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_TRANSFER_LEADER, ctl_transfer,
+     .task = TASK_MAINTENANCE, .summary = "transfer leadership to another voter (switchover)",
      .description =
          "Performs a planned leadership transfer (switchover) after the leader has finished its current block.\n\n"
          "Without arguments, it picks the best-ranked voter, and fails if that would stall a chain that is running. "
@@ -165,15 +171,15 @@ const struct command command_table[] = {
     {"transfer", "NAME HOST:PORT", 2, 2, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
      .summary = "transfer leadership even if the voter is not ready"},
     {"bootstrap", "NAME=HOST:PORT[@RPC]...", 1, CTL_WORDS_MAX, COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_bootstrap,
-     .summary = "form a cluster from running conductors",
+     .task = TASK_MEMBERSHIP, .summary = "form a cluster from running conductors",
      .description = "Adds the listed nodes as voters. NAME is a node's `--raft.server.id`, HOST:PORT its consensus "
                     "address, and RPC its optional RPC address. Start exactly one node with `--raft.bootstrap` and run "
                     "the command there. You can repeat the command to complete an interrupted run.",
      .risks = "This node and the nodes with an RPC address are resumed, so sequencing can start.",
-     .examples = "conductorctl bootstrap a=host-a:50050 b=host-b:50050@host-b:8547 c=host-c:50050@host-c:8547",
+     .examples = "conductorctl bootstrap a=vm1:50050 b=vm2:50050@vm2:8547 c=vm3:50050@vm3:8547",
      .manual = "reference/deployment.md#cluster-bootstrap"},
-    {"migrate", "[NAME]", 0, 1, COMMAND_CONFIRMS_ITSELF | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_migrate,
-     .summary = "switch the chain from a single sequencer to this cluster",
+    {"migrate", "[NAME]", 0, 1, COMMAND_CONFIRMS_ITSELF | COMMAND_ONE_FORMAT | COMMAND_NAME_FIRST, METHOD_COUNT,
+     ctl_migrate, .task = TASK_SETUP, .summary = "switch the chain from a single sequencer to this cluster",
      .description =
          "Run it on the host whose op-node sequences without a conductor. It checks that the voter NAME is ready and "
          "follows that sequencer's blocks, transfers leadership to NAME, stops that sequencer, and waits until the new "
@@ -188,7 +194,7 @@ const struct command command_table[] = {
      .examples = "sudo conductorctl migrate seq-2\n"
                  "sudo conductorctl migrate --abort",
      .manual = "migrate.md#from-a-single-sequencer"},
-    {"shadow take-over", "", 0, 0, COMMAND_CONFIRMS, METHOD_TAKE_OVER, ctl_switch_control,
+    {"shadow take-over", "", 0, 0, COMMAND_CONFIRMS, METHOD_TAKE_OVER, ctl_switch_control, .task = TASK_SETUP,
      .summary = "take over the chain from the Go op-conductor",
      .description = "Makes this shadowing cluster commit the chain's blocks from the next one on, and pauses the Go "
                     "conductors. It refuses unless all members of both clusters answer, all voters are ready, and each "
@@ -197,7 +203,7 @@ const struct command command_table[] = {
      .risks = "A Go conductor that restarts afterwards can stop the sequencer for a moment, so remove them once you no "
               "longer need to hand back.",
      .examples = "conductorctl shadow take-over", .manual = "migrate.md#from-the-go-op-conductor"},
-    {"shadow hand-back", "", 0, 0, COMMAND_CONFIRMS, METHOD_HAND_BACK, ctl_switch_control,
+    {"shadow hand-back", "", 0, 0, COMMAND_CONFIRMS, METHOD_HAND_BACK, ctl_switch_control, .task = TASK_SETUP,
      .summary = "hand the chain back to the Go op-conductor",
      .description = "Commits the consensus head to the Go cluster, resumes its conductors, and returns this cluster to "
                     "shadow mode. It refuses unless all members of both clusters answer, and the op-nodes of a quorum "
@@ -206,32 +212,32 @@ const struct command command_table[] = {
      .risks = "This cluster forgets its blocks, including the retained payloads. With `--force`, the blocks that no "
               "op-node has are lost, which is an unsafe reorg.",
      .examples = "conductorctl shadow hand-back", .manual = "migrate.md#from-the-go-op-conductor"},
-    {"add-voter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER, METHOD_ADD_VOTER, ctl_change_member,
-     .summary = "add a voter, or promote a non-voter",
+    {"add-voter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_ADD_VOTER,
+     ctl_change_member, .task = TASK_MEMBERSHIP, .summary = "add a voter, or promote a non-voter",
      .description = "Adds the running conductor NAME at the consensus address HOST:PORT. It becomes a voter when it "
                     "has caught up with the Raft log. Omit the address to promote an existing non-voter.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "An additional voter can increase the quorum size.",
      .examples = "conductorctl add-voter seq-4 10.0.0.4:50050", .manual = "everyday.md#add-or-remove-a-member"},
-    {"add-nonvoter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER, METHOD_ADD_NONVOTER, ctl_change_member,
-     .summary = "add a non-voter (standby)",
+    {"add-nonvoter", "NAME [HOST:PORT [VERSION]]", 1, 3, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_ADD_NONVOTER,
+     ctl_change_member, .task = TASK_MEMBERSHIP, .summary = "add a non-voter (standby)",
      .description = "Adds the running conductor NAME at the consensus address HOST:PORT. It replicates blocks but "
                     "neither votes nor leads. An existing voter stays a voter; use `demote` to change that.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "A non-voter does not improve fault tolerance until you promote it.",
      .examples = "conductorctl add-nonvoter seq-4 10.0.0.4:50050", .manual = "everyday.md#add-or-remove-a-member"},
-    {"demote", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_DEMOTE_VOTER, ctl_change_member,
-     .summary = "demote a voter to a non-voter",
+    {"demote", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_DEMOTE_VOTER,
+     ctl_change_member, .task = TASK_MEMBERSHIP, .summary = "demote a voter to a non-voter",
      .description = "Makes voter NAME a non-voter, unless the remaining working voters would not form a quorum.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "The cluster may tolerate fewer failures. If `--force` leaves it without a quorum, it can neither commit "
               "blocks nor undo the change.",
      .examples = "conductorctl demote seq-3", .manual = "everyday.md#add-or-remove-a-member"},
-    {"remove", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_REMOVE_SERVER, ctl_change_member,
-     .summary = "remove a member from the cluster",
+    {"remove", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_REMOVE_SERVER,
+     ctl_change_member, .task = TASK_MEMBERSHIP, .summary = "remove a member from the cluster",
      .description = "Removes member NAME, unless the remaining working voters would not form a quorum. Also delete "
                     "the member from `--raft.initial-members`, or it can rejoin with empty storage.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
@@ -241,22 +247,25 @@ const struct command command_table[] = {
      .examples = "conductorctl remove seq-3 --dry-run\n"
                  "conductorctl remove seq-3",
      .manual = "everyday.md#add-or-remove-a-member"},
-    {"node start", "", 0, 0, 0, METHOD_START_NODE, NULL, .summary = "start the managed op-node",
+    {"node start", "", 0, 0, 0, METHOD_START_NODE, NULL, .task = TASK_MAINTENANCE,
+     .summary = "start the managed op-node",
      .description = "Starts the managed op-node after `node stop`. op-node always starts with its sequencer stopped.",
      .risks = "The node can become the leader as soon as it is ready.", .examples = "conductorctl node start",
      .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
-    {"node stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP_NODE, NULL, .summary = "stop the managed op-node",
+    {"node stop", "", 0, 0, COMMAND_CONFIRMS, METHOD_STOP_NODE, NULL, .task = TASK_MAINTENANCE,
+     .summary = "stop the managed op-node",
      .description = "Stops the managed op-node and keeps it down until `node start`. A leader transfers leadership. "
                     "The conductor keeps voting.",
      .risks = "The chain stalls if this node is the leader and no other voter is ready.",
-     .examples = "conductorctl node stop --node seq-3", .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
-    {"node restart", "", 0, 0, COMMAND_CONFIRMS, METHOD_RESTART_NODE, NULL, .summary = "restart the managed op-node",
+     .examples = "conductorctl node stop seq-3", .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
+    {"node restart", "", 0, 0, COMMAND_CONFIRMS, METHOD_RESTART_NODE, NULL, .task = TASK_MAINTENANCE,
+     .summary = "restart the managed op-node",
      .description = "Restarts the managed op-node. A leader transfers leadership.\n\n"
                     "With `--rolling`, it restarts the followers' op-nodes one at a time, transfers leadership, checks "
                     "that the new leader's blocks are accepted and arrive by gossip, and then restarts the former "
                     "leader's op-node. It aborts at the first step that fails, and leaves replicas out.",
      .risks = "Without `--rolling`, the chain stalls if this node is the leader and no other voter is ready.",
-     .examples = "conductorctl node restart --node seq-2\n"
+     .examples = "conductorctl node restart seq-2\n"
                  "conductorctl node restart --rolling",
      .manual = "everyday.md#rolling-restart-or-upgrade-of-op-node"},
     {"node logs", "", 0, 0, 0, METHOD_NODE_LOGS, ctl_node_logs,
@@ -266,14 +275,14 @@ const struct command command_table[] = {
      .examples = "conductorctl node logs -n 500\n"
                  "conductorctl node logs --follow",
      .manual = "everyday.md#check-cluster-health"},
-    {"restart", "WORKER", 1, 1, COMMAND_CONFIRMS, METHOD_RESTART_WORKER, NULL,
+    {"restart", "WORKER", 1, 1, COMMAND_CONFIRMS, METHOD_RESTART_WORKER, NULL, .task = TASK_MAINTENANCE,
      .summary = "restart a worker process of the conductor",
      .description = "Restarts one worker process. WORKER is `consensus` (Raft), `healthd` (health checks and op-node "
                     "control), `rpcd` (the RPC server) or `relay` (flashblocks).",
      .risks = "Restarting `consensus` on the leader stalls the chain until the next election. Restarting `rpcd` or "
               "`relay` disconnects its clients.",
      .examples = "conductorctl restart healthd", .manual = "internals/architecture.md"},
-    {"override", "true|false", 1, 1, COMMAND_CONFIRMS, METHOD_OVERRIDE_LEADER, NULL,
+    {"override", "true|false", 1, 1, COMMAND_CONFIRMS, METHOD_OVERRIDE_LEADER, NULL, .task = TASK_EMERGENCY,
      .summary = "make this node claim leadership regardless of Raft",
      .description =
          "With `true`, this conductor reports itself as the leader and serves op-batcher through its RPC proxy. "
@@ -285,7 +294,7 @@ const struct command command_table[] = {
                  "conductorctl override false",
      .manual = "emergencies.md#temporary-quorum-loss"},
     {"adopt-head", "NUMBER HASH", 2, 2, COMMAND_CONFIRMS | COMMAND_CONFIRMS_TWICE | COMMAND_FOR_LEADER,
-     METHOD_ADOPT_HEAD, NULL, .summary = "set the consensus head to this block",
+     METHOD_ADOPT_HEAD, NULL, .task = TASK_EMERGENCY, .summary = "set the consensus head to this block",
      .description = "Makes the block with this decimal NUMBER and HASH the consensus head. The block must be the "
                     "unsafe head of a member's op-node. Run `doctor` first, and see also `adopt-head majority`.",
      .risks = "Unless the block descends from the consensus head, committed blocks are discarded, which is an unsafe "
@@ -293,7 +302,7 @@ const struct command command_table[] = {
      .examples = "conductorctl adopt-head 1042 \"$HASH\" --dry-run",
      .manual = "emergencies.md#heads-differ-after-an-override"},
     {"adopt-head majority", "", 0, 0, COMMAND_CONFIRMS | COMMAND_CONFIRMS_TWICE | COMMAND_FOR_LEADER, METHOD_ADOPT_HEAD,
-     NULL, .summary = "rewind the consensus head as doctor recommends",
+     NULL, .task = TASK_EMERGENCY, .summary = "rewind the consensus head as doctor advises",
      .description =
          "Rewinds the consensus head to the block from which the op-nodes can continue. Use it when `doctor` "
          "recommends it: either the next block is not available from L1, a member's op-node or the retained payloads, "
@@ -309,7 +318,7 @@ const struct command command_table[] = {
                     "per line. Save the output soon, because these payloads are evicted first when space runs out.",
      .examples = "conductorctl discarded", .manual = "emergencies.md#read-discarded-blocks"},
     {"accept-loss", "", 0, 0, COMMAND_CONFIRMS | COMMAND_CONFIRMS_TWICE, METHOD_ACCEPT_LOSS, NULL,
-     .summary = "let a node with a lost log tail vote again",
+     .task = TASK_EMERGENCY, .summary = "let a node with a lost log tail vote again",
      .description = "A node whose disk has lost acknowledged Raft entries does not vote for a log that is shorter than "
                     "its own was. This command lifts that restriction so that a leader can be elected.",
      .risks = "Committed blocks that only the unreachable voters have can be reorged out. Use it only if the voters "
@@ -318,7 +327,7 @@ const struct command command_table[] = {
                  "conductorctl accept-loss",
      .manual = "emergencies.md#lost-log-tail"},
     {"backup", "DIR TO", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_run_offline_tool,
-     .summary = "back up the Raft storage of a stopped node",
+     .task = TASK_MAINTENANCE, .summary = "back up the Raft storage of a stopped node",
      .description = "Copies the node's storage directory DIR to the directory TO, and verifies the copy. Stop the "
                     "conductor first.",
      .risks = "The cluster has one member fewer while the node is stopped. Never start a node from a plain copy of its "
@@ -326,7 +335,7 @@ const struct command command_table[] = {
      .examples = "sudo conductorctl backup /var/lib/op-conductor/seq-3 /srv/backup/seq-3",
      .manual = "everyday.md#backups"},
     {"restore", "FROM DIR", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_run_offline_tool,
-     .summary = "restore the Raft storage of a node from a backup",
+     .task = TASK_EMERGENCY, .summary = "restore the Raft storage of a node from a backup",
      .description =
          "Creates the storage directory DIR from the backup FROM. Stop the conductor and move its old storage away "
          "first. The restored node gets a new storage ID, so it cannot vote twice in a term. If its cluster is "
@@ -335,7 +344,7 @@ const struct command command_table[] = {
      .examples = "sudo conductorctl restore /srv/backup/seq-3 /var/lib/op-conductor/seq-3",
      .manual = "everyday.md#backups"},
     {"force-new-cluster", "DIR", 1, 1, COMMAND_CONFIRMS_ITSELF | COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT,
-     ctl_run_offline_tool, .summary = "recover from a permanent loss of quorum",
+     ctl_run_offline_tool, .task = TASK_EMERGENCY, .summary = "recover from a permanent loss of quorum",
      .description = "Makes the stopped node whose storage directory is DIR the only member of a new, paused cluster. "
                     "Run it on one node only: the survivor whose Raft log is most recent according to `--dry-run`.",
      .risks = "Committed blocks that only the other nodes have are lost. If the old cluster is still running, you risk "
@@ -343,7 +352,7 @@ const struct command command_table[] = {
      .examples = "sudo conductorctl force-new-cluster /var/lib/op-conductor/seq-1 --dry-run",
      .manual = "emergencies.md#permanent-quorum-loss"},
     {"token", "read|node|batcher|operate", 1, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_token,
-     .summary = "print an access token for the RPC port",
+     .task = TASK_SETUP, .summary = "print an access token for the RPC port",
      .description =
          "Prints the token that a client needs when `--rpc.jwt-secret` is set: `read` for monitoring and browsers, "
          "`node` for op-node, `batcher` for op-batcher, or `operate` for full access.\n\n"
@@ -351,7 +360,7 @@ const struct command command_table[] = {
          "`/etc/op-conductor/jwt.hex`. conductorctl authenticates with the same secret, so it needs no token.",
      .risks = "A token is valid until you rotate the JWT secret. Anyone with the `operate` token can halt the chain.",
      .examples = "sudo conductorctl token batcher", .manual = "access.md#jwt-authentication"},
-    {"pki init", "[DIR]", 0, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_pki_init,
+    {"pki init", "[DIR]", 0, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_pki_init, .task = TASK_SETUP,
      .summary = "create a CA for mTLS between conductors",
      .description = "Creates `ca.crt` and `ca.key` in DIR, which defaults to `/etc/op-conductor/tls`. An existing CA "
                     "is never overwritten.",
@@ -359,7 +368,7 @@ const struct command command_table[] = {
               "without it.",
      .examples = "sudo conductorctl pki init", .manual = "access.md#mtls-between-conductors"},
     {"pki issue", "NAME[,HOST...] [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_pki_issue,
-     .summary = "issue or renew the certificate of a member",
+     .task = TASK_SETUP, .summary = "issue or renew the certificate of a member",
      .description = "Issues an mTLS certificate and key for the member whose `--raft.server.id` is NAME. DIR holds the "
                     "CA and receives the files, and defaults to `/etc/op-conductor/tls`. With a list of hosts, it "
                     "issues a certificate for the member's RPC port instead, from a separate CA in `DIR/rpc`.",
@@ -367,7 +376,7 @@ const struct command command_table[] = {
      .examples = "sudo conductorctl pki issue seq-2\n"
                  "sudo conductorctl pki issue seq-2,seq-2.example.net,10.0.0.2",
      .manual = "access.md#mtls-between-conductors"},
-    {"invite", "NAME [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_invite,
+    {"invite", "NAME [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_invite, .task = TASK_SETUP,
      .summary = "print an invitation for a new machine",
      .description = "Prints this node's RPC address and the credentials that `op-conductor-install --join` needs to "
                     "set up member NAME. Run "
@@ -376,19 +385,20 @@ const struct command command_table[] = {
               "after use.",
      .examples = "sudo conductorctl invite seq-4", .manual = "access.md#mtls-between-conductors"},
     {"rollout guard", "STATEFULSET", 1, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_rollout_guard,
-     .summary = "preserve the quorum during Kubernetes rollouts",
+     .task = TASK_SETUP, .summary = "preserve the quorum during Kubernetes rollouts",
      .description = "Holds the rollout of the StatefulSet while stopping a pod would endanger the quorum, and gives "
                     "an update to the unready pods first. If it may not patch the StatefulSet's status, it switches to "
                     "the OnDelete strategy for that. The Helm chart runs this command in a Deployment.",
      .risks = "The command deletes outdated pods. If it ends during a hold, the rollout remains held.",
      .examples = "conductorctl rollout guard op-conductor", .manual = "containers.md#the-rollout-guard"},
     {"rollout prepare", "STATEFULSET COUNT", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT,
-     ctl_rollout_prepare, .summary = "hold a Kubernetes rollout before an unsafe update",
+     ctl_rollout_prepare, .task = TASK_SETUP, .summary = "hold a Kubernetes rollout before an unsafe update",
      .description = "Holds the rollout of the StatefulSet if an update with COUNT replicas would endanger the quorum. "
                     "The Helm chart runs this command before each upgrade and rollback.",
      .risks = "Only `rollout guard` ends the hold.", .examples = "conductorctl rollout prepare op-conductor 3",
      .manual = "containers.md#the-rollout-guard"},
-    {"call", "METHOD [PARAMS-JSON]", 1, 2, 0, METHOD_COUNT, NULL, .summary = "call any JSON-RPC method",
+    {"call", "METHOD [PARAMS-JSON]", 1, 2, 0, METHOD_COUNT, NULL, .task = TASK_EMERGENCY,
+     .summary = "call any JSON-RPC method",
      .description = "Calls METHOD and prints its result. PARAMS-JSON is a JSON array, and defaults to `[]`. With "
                     "`--rpc`, you can also call op-node.",
      .risks = "The call bypasses the safety checks and confirmation prompts of conductorctl.",
@@ -398,7 +408,8 @@ const struct command command_table[] = {
     {"help", "[COMMAND]", 0, CTL_WORDS_MAX, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, NULL,
      .summary = "show the help of a command",
      .description = "Shows the help of a command or of a command group, as `--help` after the command does. Without an "
-                    "argument, it lists all commands.",
+                    "argument, it lists all commands. `help options` explains the global options, the connection and "
+                    "the exit codes.",
      .examples = "conductorctl help halt\n"
                  "conductorctl help node stop",
      .manual = "reference/conductorctl.md"},

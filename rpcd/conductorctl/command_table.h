@@ -12,10 +12,21 @@ enum command_trait {
     COMMAND_FOR_LEADER = 8,      /* The command is forwarded to the leader. */
     COMMAND_LOCAL = 16,          /* The command contacts no conductor. */
     COMMAND_ONE_FORMAT = 32,     /* --json does not change the command's output. */
+    COMMAND_NAME_FIRST = 64,     /* The first argument is a member's name, which --node can give instead. */
+};
+
+/* The sections of the help, in their order. */
+enum command_task {
+    TASK_INSPECTION,
+    TASK_MAINTENANCE,
+    TASK_MEMBERSHIP,
+    TASK_SETUP,
+    TASK_EMERGENCY,
+    TASK_COUNT,
 };
 
 /* One form of a command. The forms of a command are adjacent rows that differ in their number of arguments. Only the
- * first form sets `description` and the fields after it. */
+ * first form sets `task`, COMMAND_NAME_FIRST, and `description` and the fields after it. */
 struct command {
     const char *name; /* One word, or a group and a subcommand such as "node stop". */
     const char *args;
@@ -23,6 +34,7 @@ struct command {
     unsigned traits;
     enum method_id method; /* The RPC method to call, or METHOD_COUNT if there is no single fixed one. */
     ctl_run_fn run;        /* The command's implementation, or NULL if the command is a single RPC call. */
+    enum command_task task;
     const char *summary;
     const char *description;
     const char *risks;    /* The text of the help's "Risks" section, or NULL if the command is read-only. */

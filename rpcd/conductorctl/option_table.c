@@ -20,6 +20,9 @@ const struct ctl_option option_table[] = {
      "status, leader, active, members, events, settings, reload, wait-ready, pause, unpause, resume, stop, node start, "
      "node stop, node restart, restart, override, accept-loss, call",
      "run the command on member NAME"},
+    {"--node", NULL, "NAME", true, FIELD(node),
+     "doctor, drain, undrain, transfer, migrate, add-voter, add-nonvoter, demote, remove",
+     "another way to give the argument NAME"},
     {"--all", NULL, NULL, false, FIELD(is_all), "pause, unpause, resume, reload", "run the command on all members"},
     {"--reason", NULL, "TEXT", true, FIELD(reason), "halt", "reason to show in the status and the events"},
     {"--rolling", NULL, NULL, false, FIELD(is_rolling), "node restart",
@@ -111,6 +114,12 @@ bool option_applies(const struct ctl_option *o, const struct command *c)
     if (o->field == FIELD(is_json))
         return (c->traits & COMMAND_ONE_FORMAT) == 0;
     return o->field == FIELD(is_yes) && (c->traits & (COMMAND_CONFIRMS | COMMAND_CONFIRMS_ITSELF)) != 0;
+}
+
+bool option_node_can_be_last_argument(const struct command *c)
+{
+    /* After an optional argument, a name could not be told from that argument. */
+    return (c->traits & COMMAND_NAME_FIRST) == 0 && c->args_min == c->args_max && option_is_accepted("--node", c->name);
 }
 
 void option_list_commands(const char *name, char *ret, size_t size)

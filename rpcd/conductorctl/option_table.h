@@ -23,6 +23,8 @@ const struct ctl_option *option_find(const char *word, size_t len);
 bool option_is_accepted(const char *name, const char *command);
 /* Returns whether the command's help lists the option. A global option is listed only if it affects the command. */
 bool option_applies(const struct ctl_option *o, const struct command *c);
+/* Returns whether a further argument of the command stands for --node, as in "pause NAME". */
+bool option_node_can_be_last_argument(const struct command *c);
 void option_list_commands(const char *name, char *ret, size_t size);
 
 #endif

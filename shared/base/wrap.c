@@ -24,3 +24,12 @@ void wrap_print(FILE *out, const char *text, unsigned indent, unsigned columns)
             text++;
     }
 }
+
+void wrap_print_labelled(FILE *out, const char *label, const char *text, unsigned columns)
+{
+    const unsigned indent = (unsigned)strlen(label);
+    const size_t len = measure_line(text, columns > indent ? columns - indent : 0);
+    fprintf(out, "%s%.*s\n", label, (int)len, text);
+    if (text[len] != '\0')
+        wrap_print(out, text + len + 1, indent, columns);
+}

@@ -50,18 +50,20 @@ static void print_flag(FILE *out, const struct flag *flag)
 
 static void print_all(FILE *out)
 {
-    fprintf(
-        out,
-        "NAME:\n   op-conductor - Optimism Sequencer Conductor Service\n\n"
-        "USAGE:\n   op-conductor [flags]                     use an op-node that you run separately\n"
-        "   op-conductor [flags] -- op-node ARGS…    run op-node as a managed child process\n\n"
-        "VERSION:\n   %s\n\n"
-        "DESCRIPTION:\n   Provides high availability for an OP Stack sequencer. The conductors form a Raft cluster,\n"
-        "   monitor op-node and the execution client, and let only the leader's op-node sequence.\n"
-        "   Precedence: flag, environment variable (in brackets), --config file, default.\n"
-        "   \"Reloads\" marks a setting that conductorctl reload applies without a restart.\n"
-        "   \"Should match\" marks a setting that should have the same value on all members.\n",
-        OC_VERSION);
+    fprintf(out,
+            "NAME:\n   op-conductor - high availability for an OP Stack sequencer\n\n"
+            "USAGE:\n   op-conductor [flags]                    use an op-node that runs separately\n"
+            "   op-conductor [flags] -- op-node ARGS…   run op-node as a managed child\n\n"
+            "VERSION:\n   %s\n\nDESCRIPTION:\n",
+            OC_VERSION);
+    wrap_print(out,
+               "The conductors form a Raft cluster, monitor op-node and the execution client, and let only the "
+               "leader's op-node sequence. This is an independent implementation that can replace Optimism's Go "
+               "op-conductor.\n\n"
+               "Precedence: flag, environment variable (in brackets), --config file, default.\n"
+               "\"Reloads\" marks a setting that conductorctl reload applies without a restart.\n"
+               "\"Should match\" marks a setting that should be the same on all members.",
+               3, HELP_COLUMNS);
     for (unsigned g = 0; g < GROUP_COUNT; g++) {
         fprintf(out, "\n%s:\n", flag_group_title((enum flag_group)g));
         for (unsigned i = 0; i < flag_count; i++) {
@@ -69,8 +71,8 @@ static void print_all(FILE *out)
                 print_flag(out, &flag_table[i]);
         }
     }
-    fprintf(out, "\nOTHER:\n  --check\n      Validate the settings and their files without starting; exit with 0 if "
-                 "they are valid.\n"
+    fprintf(out, "\nOTHER:\n  --check\n      Validate the settings and their files without starting; exit with 0 if\n"
+                 "      they are valid.\n"
                  "  --help, -h\n      Show this help and exit.\n  --version, -v\n      Show the version and exit.\n");
 }
 

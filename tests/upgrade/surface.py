@@ -56,6 +56,23 @@ def text_fields(text):
     return set()
 
 
+def commands_and_options(ctl):
+    """Releases up to 0.5.0 list the options in the general help, and later ones in the help of each command."""
+    text = run(ctl, "--help").stdout
+    is_old = "Commands:\n" in text
+    listing = text.partition("Commands:\n")[2].partition("\n\n")[0] if is_old else text
+    commands = re.findall(r"^  ([a-z][a-z-]+(?: [a-z-]+(?= ))?)", listing, re.M)
+    rows = re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", text.partition("some commands:")[2], re.M)
+    for name in [] if is_old else commands:
+        own = run(ctl, "help", *name.split()).stdout.partition("\nOptions:\n")[2].partition("\n\n")[0]
+        rows += [(option, name, words) for option, words in re.findall(r"^  (-\S+)(.*)", re.sub(r"\n   +", " ", own), re.M)]
+    facts = {f"command {name}" for name in commands}
+    for option, names, words in rows:
+        spellings = (option, *re.findall(r"also (-\w)\)", words))
+        facts |= {f"option {spelling} of {name}" for spelling in spellings for name in names.split(", ")}
+    return facts
+
+
 def declared(tree, bin_dir):
     facts = set()
     text = run(bin_dir / "op-conductor", "--help").stdout
@@ -64,12 +81,7 @@ def declared(tree, bin_dir):
         words = " ".join(words.split())
         found = re.findall(r"\$OP_\w+|default: [^)]*", words) + ([] if "(required)" in words else ["optional"])
         facts |= {f"flag {flag} {fact}" for fact in found}
-    commands, _, options = run(bin_dir / "conductorctl", "--help").stdout.partition("Commands:\n")[2].partition("\n\n")
-    facts |= {f"command {name}" for name in re.findall(r"^  ([a-z][a-z-]+(?: [a-z-]+(?= ))?)", commands, re.M)}
-    options = options.partition("some commands:")[2]
-    for option, names, words in re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", options, re.M):
-        spellings = (option, *re.findall(r"also (-\w)\)", words))
-        facts |= {f"option {spelling} of {name}" for spelling in spellings for name in names.split(", ")}
+    facts |= commands_and_options(bin_dir / "conductorctl")
     installer = run(tree / "packaging/install", "--help").stdout
     facts |= {f"installer {option}" for option in re.findall(r"^  (?:sudo \S+ )?(--[a-z0-9-]+)", installer, re.M)}
     alerts = (tree / "packaging/prometheus/op-conductor-alerts.yml").read_text()

@@ -126,8 +126,7 @@ def every_command_has_a_row(s):
     def read_help(*words):
         return subprocess.check_output([s.c.bin_dir / "conductorctl", "help", *words], text=True, timeout=30)
 
-    listing = read_help().split("Commands:\n")[1].split("\n\n")[0]
-    names = set(re.findall(r"^  ([a-z-]+(?: [a-z-]+(?= ))?)", listing, re.M))
+    names = set(re.findall(r"^  ([a-z-]+(?: [a-z-]+(?= ))?)", read_help(), re.M))
     rows = {name for name in names if any(f"{row.line} ".startswith(f"{name} ") for row in COMMANDS.values())}
     listed = rows | set(UNCHECKED) | CHANGE_NO_CLUSTER | NEED_KUBERNETES
     assert names == listed, f"without a row: {names - listed}; not a command: {listed - names}"

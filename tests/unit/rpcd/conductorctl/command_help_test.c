@@ -16,7 +16,7 @@
 struct parsed {
     int code;
     bool is_help;
-    char command[64], error[512];
+    char command[64], error[512], member[64], call[256];
 };
 
 /* Parses a line as a shell would split it. */
@@ -35,6 +35,9 @@ __attribute__((format(printf, 1, 2))) static struct parsed parse(const char *fmt
     p.is_help = req.is_help;
     snprintf(p.command, sizeof p.command, "%s", req.command != NULL ? req.command : "");
     snprintf(p.error, sizeof p.error, "%s", req.error);
+    const char *first_word = req.word_count > 0 ? req.words[0] : "";
+    snprintf(p.member, sizeof p.member, "%s", req.node != NULL ? req.node : first_word);
+    snprintf(p.call, sizeof p.call, "%s at %s", req.params != NULL ? req.params : "", req.node != NULL ? req.node : "");
     if (req.is_help)
         assert_true(req.run == NULL && req.method == NULL);
     free(req.params);
@@ -80,15 +83,80 @@ static void every_command_has_help(void **state)
             assert_true(c->risks != NULL ||
                         (c->traits & (COMMAND_CONFIRMS | COMMAND_CONFIRMS_ITSELF | COMMAND_FOR_LEADER)) == 0);
         }
-        char *text = render(c->name), *rest = text;
+        char *text = render(c->name);
         assert_non_null(strstr(text, c->args));
-        while (rest != NULL) {
-            const char *line = strsep(&rest, "\n");
-            if (strlen(line) > COMMAND_HELP_COLUMNS)
-                fail_msg("too wide: %s", line);
-        }
         free(text);
     }
+}
+
+static void expect_80_columns(const char *topic)
+{
+    char *text = render(topic), *rest = text;
+    while (rest != NULL) {
+        const char *line = strsep(&rest, "\n");
+        if (strlen(line) > 80)
+            fail_msg("too wide: %s", line);
+    }
+    free(text);
+}
+
+static void all_help_fits_80_columns(void **state)
+{
+    static const char *const topics[] = {NULL, "options", "node", "pki", "shadow", "rollout"};
+    (void)state;
+    for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++)
+        expect_80_columns(topics[i]);
+    for (size_t i = 0; i < command_count; i++)
+        expect_80_columns(command_table[i].name);
+}
+
+static void dangerous_commands_come_last(void **state)
+{
+    (void)state;
+    char *text = render(NULL);
+    const char *maintenance = strstr(text, "\nMaintenance"), *emergencies = strstr(text, "\nEmergencies");
+    assert_true(maintenance != NULL && emergencies > maintenance);
+    assert_null(strstr(emergencies + strcspn(emergencies, ":") + 1, ":\n"));
+    for (size_t i = 0; i < command_count; i++) {
+        const unsigned traits = command_table[i].traits;
+        char row[64];
+        snprintf(row, sizeof row, "\n  %s  ", command_table[i].name);
+        const char *at = strstr(text, row);
+        assert_non_null(at);
+        if ((traits & (COMMAND_CONFIRMS | COMMAND_CONFIRMS_ITSELF | COMMAND_FOR_LEADER)) != 0)
+            assert_true(at > maintenance);
+        if ((traits & COMMAND_CONFIRMS_TWICE) != 0)
+            assert_true(at > emergencies);
+    }
+    free(text);
+}
+
+static void a_member_is_named_in_either_way(void **state)
+{
+    static const char *const same[][2] = {
+        {"pause b", "pause --node b"},
+        {"status b", "--node b status"},
+        {"node restart b", "node restart --node b"},
+        {"restart rpcd b", "restart rpcd --node b"},
+        {"override true b", "override --node b true"},
+        {"drain b", "drain --node b"},
+        {"doctor b", "doctor --node b"},
+        {"transfer b --if-healthy", "transfer --node b --if-healthy"},
+        {"add-voter b h:1 7", "add-voter --node b h:1 7"},
+        {"remove b", "remove --node=b"},
+    };
+    static const char *const refused[] = {"pause a --node b",  "pause a b",           "pause a --all", "pause ''",
+                                          "--node 1 remove 3", "transfer a --node b", "halt b",        "call m [] b"};
+    (void)state;
+    for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
+        const struct parsed first = parse("conductorctl %s", same[i][0]), second = parse("conductorctl %s", same[i][1]);
+        assert_true(first.code == CTL_OK && second.code == CTL_OK);
+        assert_string_equal(first.member, "b");
+        assert_string_equal(second.member, "b");
+        assert_string_equal(first.call, second.call);
+    }
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+        assert_int_equal(parse("conductorctl %s", refused[i]).code, CTL_USAGE);
 }
 
 /* Reads the rendered help, so that an example that was wrapped fails too. */
@@ -115,6 +183,7 @@ static void help_wins_over_mistakes(void **state)
         {"help", ""},
         {"--help", ""},
         {"help node", "node"},
+        {"help options", "options"},
         {"pki --help", "pki"},
         {"node -h stop", "node stop"},
         {"--rpc /x help halt", "halt"},
@@ -146,7 +215,12 @@ static void errors_suggest_a_command_or_its_help(void **state)
         {"--bogus node stop --yes", "unknown option '--bogus' (see conductorctl node stop --help)"},
         {"stop --timeout 1",
          "wait-ready, bootstrap, halt, drain, node restart, migrate (see conductorctl stop --help)"},
-        {"halt --node b", "accept-loss, call (see conductorctl halt --help)"},
+        {"halt --node b", "demote, remove (see conductorctl halt --help)"},
+        {"switchover", "did you mean transfer?"},
+        {"failover b", "did you mean transfer?"},
+        {"list", "did you mean status, members?"},
+        {"version", "did you mean --version?"},
+        {"pause a b", "usage: conductorctl pause [NAME] (see"},
         {"override maybe", "(see conductorctl override --help)"},
     };
     (void)state;
@@ -169,7 +243,8 @@ static void help_shows_only_what_applies(void **state)
         {"force-new-cluster", "  --yes", "--rpc"},
         {"bootstrap", "  --rpc", "--json"},
         {"node", "  node logs", "pki"},
-        {NULL, "\n  backup ", "Examples:"},
+        {NULL, "\n  backup ", "Options:"},
+        {"options", "\nExit codes:", "--force"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -185,7 +260,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_has_help),       cmocka_unit_test(every_example_parses_as_its_command),
         cmocka_unit_test(help_wins_over_mistakes),      cmocka_unit_test(errors_suggest_a_command_or_its_help),
-        cmocka_unit_test(help_shows_only_what_applies),
+        cmocka_unit_test(help_shows_only_what_applies), cmocka_unit_test(all_help_fits_80_columns),
+        cmocka_unit_test(dangerous_commands_come_last), cmocka_unit_test(a_member_is_named_in_either_way),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,8 @@ static void words_to_methods(void **state)
         {{"adopt-head", "--yes", "7", "0xab"}, "conductor_adoptHead", "[7,\"0xab\"]"},
         {{"adopt-head", "7"}, NULL, NULL},
         {{"accept-loss", "--yes"}, "conductor_acceptLoss", "[]"},
-        {{"accept-loss", "b"}, NULL, NULL},
+        {{"accept-loss", "b"}, "conductor_acceptLoss", "[]"},
+        {{"accept-loss", "b", "c"}, NULL, NULL},
         {{"remove", "a\"b"}, "conductor_removeServer", "[\"a\\\"b\",0]"},
         {{"demote", "--yes", "--", "-b"}, "conductor_demoteVoter", "[\"-b\",0]"},
         {{"demote", "b", "7"}, "conductor_demoteVoter", "[\"b\",7]"},
@@ -49,7 +50,7 @@ static void words_to_methods(void **state)
         {{"call", "eth_x", "[1,12345678901234567890]"}, "eth_x", "[1,12345678901234567890]"},
         {{"call", "x", "{}"}, NULL, NULL},
         {{"call"}, NULL, NULL},
-        {{"pause", "now"}, NULL, NULL},
+        {{"pause", "b", "now"}, NULL, NULL},
         {{"--bogus", "status"}, NULL, NULL},
         {{NULL}, NULL, NULL},
     };
@@ -161,7 +162,7 @@ static void the_command_line_takes_its_options(void **state)
         {{"conductorctl", "events", "--limit"}, CTL_USAGE, NULL, false, false},
         {{"conductorctl", "events", "--limit", "many"}, CTL_USAGE, NULL, false, false},
         {{"conductorctl", "events", "--limit=-1"}, CTL_USAGE, NULL, false, false},
-        {{"conductorctl", "events", "12"}, CTL_USAGE, NULL, false, false},
+        {{"conductorctl", "events", "b", "12"}, CTL_USAGE, NULL, false, false},
         {{"conductorctl", "status", "--follow"}, CTL_USAGE, NULL, false, false},
         {{"conductorctl", "events", "--limitre"}, CTL_USAGE, NULL, false, false},
     };
