@@ -59,13 +59,21 @@ static enum log_level choose_log_level(const struct msg_node_result *r, bool is_
     return r->rc == NODE_OK ? LOG_INFO : LOG_WARN;
 }
 
+static const char *choose_log_message(const struct msg_node_result *r)
+{
+    if (r->rc == NODE_TIMEOUT)
+        return "op-node command timed out";
+    const bool needed_nothing = r->rc == NODE_ALREADY || (r->verb == NODE_CMD_FOLLOW && r->rc == NODE_AHEAD);
+    return r->rc == NODE_OK || needed_nothing ? "op-node command done" : "op-node command failed";
+}
+
 static void on_result(void *ctx, uint64_t request_id, const struct msg_node_result *r)
 {
     struct healthd *d = ctx;
     const uint64_t condition = log_repeat_hash((uint64_t)r->verb * NODE_RC_COUNT + r->rc, r->text);
     bool is_repeated_failure = !log_repeat_should_log(&d->result_log, condition, clock_mono_ns()) && r->rc != NODE_OK;
     enum log_level level = choose_log_level(r, is_repeated_failure);
-    LOG_AT(level, "op-node command done", LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
+    LOG_AT(level, choose_log_message(r), LOG_S("command", verb_text(r->verb)), LOG_S("result", rc_text(r->rc)),
            LOG_U("took_us", r->duration_us), LOG_U("posted", r->posted_count), LOG_U("head", r->head.number),
            LOG_HASH("hash", r->head.hash), LOG_S("text", r->text));
     monitor_note_posted(d->monitor, &r->first_posted);

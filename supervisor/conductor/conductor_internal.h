@@ -20,6 +20,7 @@
 #include "supervisor/conductor/incident/holes.h"
 #include "supervisor/conductor/observe/member_contact.h"
 #include "supervisor/conductor/observe/miner_answers.h"
+#include "supervisor/conductor/quorum_log.h"
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/record_holes.h"
 #include "supervisor/conductor/record_incidents.h"
@@ -76,6 +77,7 @@ struct conductor {
     struct holes holes;
     struct incidents incidents;
     struct health_log health_log;
+    struct quorum_log quorum_log;
     struct miner_answers miner_answers;
 };
 

@@ -98,15 +98,24 @@ static void log_faults(const struct facts *f, uint32_t faults)
     LOG_ERROR("Sequencer is unhealthy", LOG_S("server", f->opts->server_id), LOG_S("err", text));
 }
 
-void health_log_check(struct health_log *state, const struct facts *f)
+/* Failed checks that no halt explains are logged every time, as in the Go op-conductor, because alerts count these
+ * lines. Without a quorum they would bury the line that names the cause, so they are then repeated only rarely, until
+ * other checks fail. */
+static bool should_log_faults(struct health_log *state, bool is_quorum_lost, uint64_t now_ns)
+{
+    if (is_quorum_lost && state->faults != 0)
+        return log_repeat_should_log(&state->without_quorum, state->faults, now_ns);
+    state->without_quorum = (struct log_repeat){0};
+    return state->faults != 0;
+}
+
+void health_log_check(struct health_log *state, const struct facts *f, bool is_quorum_lost)
 {
     const enum halt_effect effect = track_halt(state, f);
     const uint32_t faults = f->node.failing & ~find_expected(state, f, effect);
     const bool is_expected = !op_node_is_healthy(&f->node) && faults == 0;
     state->faults = faults;
-    /* Failed checks that no halt explains are logged every time, as in the Go op-conductor, because alerts count these
-     * lines. */
-    if (faults != 0)
+    if (should_log_faults(state, is_quorum_lost, f->now_ns))
         log_faults(f, faults);
     if (is_expected && effect != state->logged_effect)
         LOG_INFO(effect == HALT_EFFECT_STALE

@@ -3,6 +3,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_HEALTH_LOG_H
 #define OC_SUPERVISOR_CONDUCTOR_HEALTH_LOG_H
 
+#include "shared/base/log_repeat.h"
 #include "supervisor/conductor/observe/facts.h"
 
 enum halt_effect { HALT_EFFECT_NONE, HALT_EFFECT_STALE, HALT_EFFECT_CATCHING_UP };
@@ -11,6 +12,7 @@ enum halt_effect { HALT_EFFECT_NONE, HALT_EFFECT_STALE, HALT_EFFECT_CATCHING_UP 
 struct health_log {
     uint32_t faults; /* The HEALTH_BIT()s that failed in the previous check and that no halt explained. */
     enum halt_effect logged_effect;
+    struct log_repeat without_quorum; /* It limits the repetition of `faults` while the quorum is lost. */
     /* After a halt, op-node's unsafe head stays stale until the sequencer has built the missed blocks, and its age
      * falls meanwhile. This is the lowest age seen since the halt. */
     uint64_t lowest_age_s;
@@ -20,6 +22,6 @@ struct health_log {
 };
 
 /* Logs the result of a full health check, which must already be stored in `f`. */
-void health_log_check(struct health_log *state, const struct facts *f);
+void health_log_check(struct health_log *state, const struct facts *f, bool is_quorum_lost);
 
 #endif

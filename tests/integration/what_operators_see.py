@@ -62,6 +62,27 @@ def test_passed_checks_are_rarely_logged(clusters):
         assert cl.wait_for(find_levels, 30, "repeated checks at the debug level")[0] == "info"
 
 
+@pytest.mark.production_timing
+def test_log_of_a_crash_and_a_lost_quorum(clusters):
+    with clusters.running(block_time_ms=500, flags=["--log.format=logfmt"]) as c:
+        first = c.wait_sequencer()
+        others = [n for n in c.nodes if n is not first]
+        first.kill_tree()
+        survivor = c.wait_sequencer(not_this=first)
+        warning = f'lvl=warn msg="Lost contact with the leader" leader_id={first.name}'
+        assert any(warning in n.log_text() for n in others)
+
+        second = next(n for n in others if n is not survivor)
+        second.kill_tree()
+        lost = cl.wait_for(lambda: re.search(r'lvl=error msg="Quorum is lost.* unreachable=(\S+)', survivor.log_text()), 20,
+                           "the lost quorum in the log")
+        assert set(lost[1].split(",")) == {first.name, second.name}
+        first.start()
+        second.start()
+        cl.wait_for(lambda: "Quorum is back" in survivor.log_text()[lost.end():], 30, "the quorum's return in the log")
+        c.wait_blocks(2, 30)
+
+
 def test_name_that_needs_quotes(clusters):
     with clusters.unstarted(nodes=1) as c:
         c.nodes[0].dir.mkdir(exist_ok=True)

@@ -151,6 +151,8 @@ def stop_hangs(s):
     s.cost("handover from a node whose stop hangs", lambda: s.transfer(lead, target),
            lambda: s.c.wait_sequencer(20, not_this=lead), 8)
     assert s.c.leader() is target and s.sequencing_nodes() == [target]
+    cl.wait_for(lambda: 'msg="op-node command timed out" role=healthd command=stop' in lead.log_text(), 20,
+                "the timeout in the log")
     s.switch(lead, hang_stop=0)
     s.wait_ready(lead)
 

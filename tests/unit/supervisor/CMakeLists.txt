@@ -12,7 +12,7 @@ endforeach()
 add_library(conductor_fake_node STATIC conductor/fake_node.c conductor/fixture.c conductor/three_voters.c)
 target_link_libraries(conductor_fake_node PUBLIC oc_conductor PkgConfig::CMOCKA)
 foreach(name round client cluster conductor failover replay transfer head lateness orphaned_blocks operator other_cluster
-             readiness record_events repair objection unpublished slow_chain links client_claims)
+             readiness record_events repair objection unpublished slow_chain links client_claims quorum_log)
   oc_add_unit_test(conductor_${name} SOURCES conductor/${name}_test.c LIBS conductor_fake_node)
 endforeach()
 
