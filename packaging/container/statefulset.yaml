@@ -318,6 +318,7 @@ spec:
             - "--healthcheck.interval=1"
             - "--healthcheck.min-peer-count=1"
             - "--healthcheck.unsafe-interval=10"
+            - "--log.format=logfmtms"
             - "--metrics.enabled=true"
             - "--node.rpc=http://127.0.0.1:9545"
             - "--raft.initial-members=op-conductor-0=op-conductor-0:50050,op-conductor-1=op-conductor-1:50050,op-conductor-2=op-conductor-2:50050"

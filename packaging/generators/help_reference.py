@@ -116,6 +116,10 @@ def comment(text):
     return textwrap.fill(text, 120, initial_indent="# ", subsequent_indent="# ", break_on_hyphens=False)
 
 
+# Only a machine without a configuration gets this file, so an upgrade changes none of these settings.
+NEW_INSTALLATION = {"raft.storage.dir": "/var/lib/op-conductor", "log.format": "logfmtms"}
+
+
 def environment_file(groups):
     out = ["# /etc/op-conductor/op-conductor.env: the configuration of op-conductor.service.",
            "# To change an option, remove the # before its name and edit the value. Then run:",
@@ -127,9 +131,8 @@ def environment_file(groups):
         for name, _, text, default, required, env in rows:
             if name.startswith("override.") or name in ("config", "network", "rollup.config"):
                 continue
-            if name == "raft.storage.dir":
-                default, required = "/var/lib/op-conductor", False
-                out += [comment(text), f"{env}={default}", ""]
+            if name in NEW_INSTALLATION:
+                out += [comment(text), f"{env}={NEW_INSTALLATION[name]}", ""]
                 continue
             out += [comment(text + (" Required." if required else "")), f"#{env}={default}", ""]
     return "\n".join(out)

@@ -77,7 +77,7 @@ class Devnet:
         self.drawn = 0
         self.restart_at = {}
         self.cluster = cl.Cluster(args.dir, args.nodes, args.bin_dir, args.block_time, args.payload, flashblocks=args.flashblocks,
-                                  l1_rpc=True)
+                                  l1_rpc=True, flags=["--log.format=logfmtms"])
 
     def say(self, text):
         if self.tty and self.drawn:

@@ -83,6 +83,20 @@ def keys_stay(keys):
     assert files() == before, "a rotated authority was put back"
 
 
+def log_format():
+    """A new machine logs milliseconds. One with an older configuration needs no change or restart."""
+    line = "\nOP_CONDUCTOR_LOG_FORMAT=logfmtms\n"
+    flags = ("--bootstrap", "--consensus-addr", "127.0.0.1")
+    FILE.unlink()
+    install(*flags)
+    assert line in FILE.read_text()
+    older = FILE.read_text().replace(line, "\n#OP_CONDUCTOR_LOG_FORMAT=text\n")
+    FILE.write_text(older)
+    assert "would set" not in install("--dry-run", *flags)
+    install(*flags)
+    assert FILE.read_text() == older
+
+
 def mistakes():
     refused("line ", "--set", "metrics.enabled=yes")
     refused("no-such-op-node", "--node-command", "no-such-op-node --x")
@@ -195,6 +209,8 @@ def test_settings(bin_dir, tmp_path):
     assert own_namespaces.is_inside(), "this test would change the machine's own /etc and /usr"
     subprocess.run(["sh", "-ec", MOUNT, tmp_path], check=True, timeout=60)
     os.umask(0o022)
+    pretend_installed(bin_dir)
+    log_format()
     pretend_installed(bin_dir)
     keys_stay(tmp_path / "keys")
     mistakes()

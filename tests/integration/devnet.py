@@ -69,6 +69,8 @@ def test_live(bin_dir):
             assert " index 0 " in seen.stdout, seen
             t.read_until("\x1b[32msequencer-1", 20)  # green: it sequences
             assert "sequencer-3" in t.command("status")
+            log = (pathlib.Path(directory) / "sequencer-1/op-conductor.log").read_text()
+            assert re.search(r'^t=\S+:\d\d\.\d{3}\S+ lvl=info msg="OpConductor started"', log, re.M), log
             assert "killed rpcd" in t.command("kill", "rpcd@leader")
             assert "sequencer-1 -> sequencer-2" in t.command("transfer", "sequencer-2")
             t.read_until("\x1b[32msequencer-2", 20)

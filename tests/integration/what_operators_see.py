@@ -74,8 +74,8 @@ def test_log_of_a_crash_and_a_lost_quorum(clusters):
 
         second = next(n for n in others if n is not survivor)
         second.kill_tree()
-        lost = cl.wait_for(lambda: re.search(r'lvl=error msg="Quorum is lost.* unreachable=(\S+)', survivor.log_text()), 20,
-                           "the lost quorum in the log")
+        error = re.compile(r'lvl=error msg="Quorum is lost.* unreachable=(\S+)')
+        lost = cl.wait_for(lambda: error.search(survivor.log_text()), 20, "the lost quorum in the log")
         assert set(lost[1].split(",")) == {first.name, second.name}
         first.start()
         second.start()

@@ -13,6 +13,7 @@ SKIPPED = 77
 NODE_METRICS = 'opNode.container.args=["--metrics.enabled"]'
 # What is changed in example.yaml, and what helm must print.
 ACCEPTED = (
+    ("replicas=3", '"--log.format=logfmtms"'),
     (r"options.raft\.window-bytes=67108864", '"--raft.window-bytes=67108864"'),
     (r"options.metrics\.enabled=false", '"--metrics.enabled=false"'),
     ('opNode={"container":null,"url":"http://node-$(POD_INDEX)"}', '"--node.rpc=http://node-$(POD_INDEX)"'),
@@ -122,6 +123,15 @@ def check_examples():
     return errors
 
 
+def check_log_format():
+    """Only example.yaml chooses milliseconds, so that an upgrade leaves the log format of a release as it is."""
+    done = run("helm", "template", "a", CHART, "--kube-version=1.29.0", "--set=image=a,l1Secret=a",
+               "--set=opNode.url=http://a-$(POD_INDEX),execution.url=http://b-$(POD_INDEX)")
+    if done.returncode != 0 or "logfmtms" in done.stdout:
+        return [f"without example.yaml, helm fails or sets the log format\n{done.stderr}"]
+    return []
+
+
 def main():
     if shutil.which("helm") is None:
         got = subprocess.run([PACKAGING.parent / "tests/kubernetes/get-tools", "helm"], stdout=subprocess.PIPE, text=True,
@@ -132,7 +142,7 @@ def main():
         os.environ["PATH"] += ":" + got.stdout.strip()
     errors = check_reloadable_flags()
     errors += [f"{path} is a symbolic link, which Flux would drop" for path in CHART.rglob("*") if path.is_symlink()]
-    errors += check_examples()
+    errors += check_examples() + check_log_format()
     for change, unwanted in ABSENT:
         done = template("--set-json", change)
         if done.returncode != 0 or unwanted in done.stdout:
