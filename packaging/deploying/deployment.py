@@ -40,10 +40,12 @@ class Options:
 
 
 @contextlib.contextmanager
-def before_any_change() -> Iterator[None]:
+def before_any_change(is_first_round: bool = True) -> Iterator[None]:
     try:
         yield
     except Failure as e:
+        if not is_first_round:
+            raise
         raise Failure(f"no host was changed. {e}") from None
 
 
@@ -81,10 +83,10 @@ def save_keys(job: Job, keys: pathlib.Path, seed: bytes) -> None:
         say(f"made {keys / SEED}, from which the clients' secrets are derived. Back it up with the other keys")
 
 
-def apply(options: Options, job: Job, client_secrets: peers.Secrets) -> None:
+def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_round: bool = True) -> None:
     """Brings the hosts in line with the list, or shows how it would."""
     keys = find_keys(options, job)
-    with before_any_change():
+    with before_any_change(is_first_round):
         if any(host.is_new and host.has_keys for host in job.all_reached):
             job.keys = prepare_keys(keys, job.all_reached, job.release, options.scratch)
         plan.fill_clients(job, options.path.parent, client_secrets, options.may_downgrade)
@@ -103,13 +105,15 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets) -> None:
         outcome.warn_of_skipped_replicas(job)
         return
     save_keys(job, keys, client_secrets.seed)
-    with before_any_change():
+    with before_any_change(is_first_round):
         phases.copy_files(job)
         schedule.refuse_risky_changes(job, risky, last_run, time.time())  # The copies may have used up the notice.
-    phases.change_hosts(job)
-    if fork_changes:
-        say("warning: restart op-batcher before the fork. It reads the forks only at its start, and cannot post the "
-            "blocks of one that it does not know")
+    try:
+        phases.change_hosts(job)
+    finally:  # A run can fail after every host has got the forks, and the next run then finds no change.
+        if fork_changes:
+            say("warning: restart op-batcher before the fork, once every sequencer has the new times. It reads the "
+                "forks only at its start, and cannot post the blocks of one that it does not know")
 
 
 def report(options: Options, job: Job, client_secrets: peers.Secrets) -> None:
@@ -141,6 +145,15 @@ def start_over(options: Options, job: Job) -> Job:
     return again
 
 
+def require_changed_replicas(job: Job) -> None:
+    """A deployment only warns of a replica that it could not change. The next round would cut it off from its peers."""
+    job.survey_hosts(job.replicas)
+    for host in job.replicas:
+        if host.ssh_error or not job.has_change(host):
+            raise Failure(f"the replica {host.name} has missed this round, so the rotation is not finished. "
+                          "Repair or replace it, and run this with --rotate-client-keys again")
+
+
 def rotate_client_keys(options: Options, job: Job) -> None:
     keys = find_keys(options, job)
     if absent := rotation.describe_absent(job):
@@ -160,7 +173,8 @@ def rotate_client_keys(options: Options, job: Job) -> None:
     for number, (what, client_secrets) in enumerate(rounds.items(), 1):
         say(f"round {number} of {len(rounds)}: {what}")
         job = start_over(options, job)
-        apply(options, job, client_secrets)
+        apply(options, job, client_secrets, is_first_round=number == 1)
+        require_changed_replicas(job)
     os.replace(keys / NEW_SEED, keys / SEED)
     report(options, job, peers.Secrets(seed))
     say(f"the clients' keys are replaced. Give your RPC nodes the peers above, and back up {keys} again")

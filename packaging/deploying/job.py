@@ -166,6 +166,10 @@ class Job:
             return False
         if was_new:
             return host.has_node
+        return self.has_change(host)
+
+    def has_change(self, host: Host) -> bool:
+        """Whether nothing is left to install there. The host's survey must be later than its change."""
         plan = self.remote.plan(host, gather_for_plan(host, self.hosts, self.keys))
         return not plan.changes_anything and not host.changes_service
 
