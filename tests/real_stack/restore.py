@@ -13,7 +13,6 @@ SETTINGS = {"el_peers": 0}
 SAFE_BLOCKS = 20
 UNBATCHED_BLOCKS = 80  # This is more than gossip (60 s) or the Raft state (64 blocks) can supply.
 READY_TRIES = 3
-MAX_LAG_BLOCKS = 5
 
 
 def conductorctl(op, n, *words):
@@ -45,8 +44,9 @@ def client_stopped(op, n):
     if all(conductorctl(op, n, "wait-ready") for _ in range(READY_TRIES)):
         raise TimeoutError(f"{name(n)} did not become ready")
     op.outcome.figures["ready"] = time.time() - begin
-    lag = max(map(head, SEQUENCERS)) - head(n)
-    op.require(lag <= MAX_LAG_BLOCKS, f"wait-ready succeeded although the client was {lag} blocks behind")
+    # A node is ready once its head is within the unsafe interval. It replays the remaining blocks before it sequences.
+    lag_s = (max(map(head, SEQUENCERS)) - head(n)) * op.stack.settings.block_time
+    op.require(lag_s <= op.stack.settings.unsafe_interval, f"wait-ready succeeded {lag_s} s behind the chain")
 
 
 def restore(op):
@@ -72,5 +72,5 @@ def restore(op):
     op.ctl("transfer", name(n))
     leads(op, n)
     step(op, n, "wait-ready", "--publishing")
-    stack.resume_batches()
-    op.expect("its blocks to become safe", lambda top=head(n): safe_head(other) >= top, op.outcome.patience_s)
+    # op-batcher stays off until the runner's last step, which checks that L1 derives these blocks. Its first batch is
+    # so large that deriving it can starve the leader's sequencer, whether or not a node was restored.
