@@ -32,7 +32,7 @@ _conductorctl() {
             bootstrap) words='--timeout' ;;
             call) words='--node' ;;
             demote) words='--node --force --dry-run' ;;
-            doctor) words='--node --block-time --heartbeat-timeout --dir' ;;
+            doctor) words='--node --verbose --block-time --heartbeat-timeout --dir' ;;
             drain) words='--node --timeout --force' ;;
             events) words='--node --since --limit --follow' ;;
             flashblocks) words='--follow' ;;
@@ -51,7 +51,7 @@ _conductorctl() {
             resume) words='--node --all' ;;
             settings) words='--node' ;;
             shadow) words='--force' ;;
-            status) words='--node --watch' ;;
+            status) words='--node --verbose --watch' ;;
             stop) words='--node' ;;
             timeline) words='--since --limit --follow' ;;
             transfer) words='--node --force --if-healthy' ;;

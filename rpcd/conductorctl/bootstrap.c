@@ -369,7 +369,7 @@ int ctl_bootstrap(const struct ctl_request *req)
     if (code == CTL_OK)
         code = resume_without_ending_halt(b);
     if (code == CTL_OK)
-        printf("done: a cluster of %u\n", b->count + b->unlisted);
+        printf("The nodes form a cluster of %u.\n", b->count + b->unlisted);
     free(b);
     return code;
 }

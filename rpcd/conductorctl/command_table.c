@@ -7,6 +7,7 @@ const struct command command_table[] = {
      .description = "Shows the leader, the consensus head, and the role, readiness and unsafe head of every member, as "
                     "this node sees them. It also works without a quorum.",
      .examples = "conductorctl status\n"
+                 "conductorctl status --verbose\n"
                  "conductorctl status --watch\n"
                  "conductorctl status seq-2 --json",
      .manual = "troubleshooting.md#readiness-reasons"},
@@ -65,7 +66,8 @@ const struct command command_table[] = {
      .manual = "flashblocks.md"},
     {"doctor", "[NAME|URL...]", 0, CTL_WORDS_MAX, COMMAND_NAME_FIRST, METHOD_COUNT, ctl_doctor,
      .summary = "diagnose problems and suggest fixes",
-     .description = "Checks the cluster and this node, and prints each problem with its fix. Pass member names or RPC "
+     .description = "Checks the cluster and this node, and prints each problem with its fix, the worst first. Pass "
+                    "member names or RPC "
                     "URLs to check those conductors as well.\n\n"
                     "Exits with 4 if it finds an error, with 5 if it finds only warnings, and with 3 if the conductor "
                     "is unreachable. Advice does not affect the exit status.",

@@ -4,6 +4,7 @@
 #include "rpcd/conductorctl/call.h"
 #include "rpcd/conductorctl/command_help.h"
 #include "rpcd/status_reader/json_field.h"
+#include "shared/base/clock.h"
 #include "shared/base/fd.h"
 
 #include <fcntl.h>
@@ -43,6 +44,7 @@ static int run(struct ctl_request *req)
         code = ctl_confirm_request(req);
     if (code != CTL_OK)
         return code;
+    req->sent_ms = clock_mono_ms();
     if (req->run != NULL)
         return req->run(req);
     code = ctl_ask(stderr, req, req->method, req->params, &result);

@@ -2,6 +2,7 @@
 #ifndef OC_RPCD_CONDUCTORCTL_CONDUCTORCTL_H
 #define OC_RPCD_CONDUCTORCTL_CONDUCTORCTL_H
 
+#include "rpcd/conductorctl/terminal.h"
 #include "rpcd/status_reader/conductor_status.h"
 
 #include <cjson/cJSON.h>
@@ -42,6 +43,7 @@ struct ctl_suspect {
 struct ctl_request {
     bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_publishing, is_all, is_rolling;
     bool is_yes;                         /* --yes skips the confirmation prompts. */
+    bool is_verbose;                     /* --verbose shows on a terminal what a pipe always gets. */
     bool is_if_healthy;                  /* transfer NAME does nothing unless NAME is as healthy as the leader. */
     bool is_forced;                      /* --force skips the command's safety checks. */
     bool is_abort;                       /* --abort makes migrate go back to the old sequencer. */
@@ -76,6 +78,7 @@ struct ctl_request {
     unsigned word_count;
     const char *member;                /* The existing member that --node or the first argument should name, or NULL. */
     char masked_member[CTL_NAME_SIZE]; /* Storage for that option or argument, once the member has been found. */
+    uint64_t sent_ms; /* The monotonic time at which the command began to run, after any confirmation. */
     struct ctl_suspect suspect;
     char error[512];         /* The message of a usage error. */
     bool is_dangerous;       /* The command may interrupt sequencing, so it needs confirmation. */
@@ -214,6 +217,9 @@ int ctl_run_offline_tool(const struct ctl_request *req);
 
 /* Prints the result of an RPC call as text, or as JSON with --json. */
 void ctl_print(const struct ctl_request *req, const cJSON *result);
+/* Says what is true now that the command has succeeded. It waits a few seconds at most to observe that, and otherwise
+ * says that it has not. */
+void ctl_print_outcome(const struct ctl_request *req);
 /* Prints on stderr the "warnings" in a result of conductor_settings or conductor_reload. `node` may be NULL. */
 void ctl_print_warnings(const char *node, const cJSON *result);
 /* Flushes stdout. If output was lost, prints the reason (except for a closed pipe) and returns CTL_REFUSED. */
@@ -232,10 +238,12 @@ void ctl_print_unposted(FILE *out, const struct conductor_status *status);
 /* The buffer size for ctl_format_time, which writes local time with milliseconds. */
 #define CTL_TIME_SIZE 96
 void ctl_format_time(uint64_t wall_ms, char *ret, size_t size);
-/* Prints the cluster as a table. */
-void ctl_print_cluster(FILE *out, const struct conductor_status *status);
-/* Prints the cluster's table, followed by the details of the node that sent `status`. */
-void ctl_print_status(FILE *out, const struct conductor_status *status);
+/* Prints what an operator must know beside the headline: a halt, drains, and members that run another version. */
+void ctl_print_notices(FILE *out, const struct conductor_status *status);
+void ctl_print_member_table(FILE *out, struct terminal t, const struct conductor_status *status);
+/* Prints the headline, the notices and the member table. Unless t.is_brief, the details of the node that sent `status`
+ * follow. */
+void ctl_print_status(FILE *out, struct terminal t, const struct conductor_status *status);
 /* Returns the width of a column that fits all members' names, or their addresses if `is_address`. The result is at
  * least `least`. */
 int ctl_column_width(const struct conductor_status *status, bool is_address, int least);

@@ -33,3 +33,18 @@ void wrap_print_labelled(FILE *out, const char *label, const char *text, unsigne
     if (text[len] != '\0')
         wrap_print(out, text + len + 1, indent, columns);
 }
+
+void wrap_print_hanging(FILE *out, const char *text, unsigned indent, unsigned columns)
+{
+    size_t margin = 0;
+    while (*text != '\0') {
+        const size_t len = measure_line(text, columns - margin);
+        /* A hash or a path moves to the left rather than beyond the last column. */
+        if (margin + len > columns)
+            margin = len < columns ? columns - len : 0;
+        fprintf(out, "%*s%.*s\n", (int)margin, "", (int)len, text);
+        text += len;
+        margin = *text == ' ' && indent < columns ? indent : 0;
+        text += *text == '\n' ? 1 : strspn(text, " ");
+    }
+}

@@ -9,5 +9,7 @@
 void wrap_print(FILE *out, const char *text, unsigned indent, unsigned columns);
 /* Prints `label`, and `text` in a column to its right. */
 void wrap_print_labelled(FILE *out, const char *label, const char *text, unsigned columns);
+/* Wraps each line of `text`, and indents only its continuations. */
+void wrap_print_hanging(FILE *out, const char *text, unsigned indent, unsigned columns);
 
 #endif

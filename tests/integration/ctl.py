@@ -74,7 +74,8 @@ def asking(lead):
     t.type("no\n")
     assert t.end() == 2 and "nothing was done" in t.seen
     # What touches nothing does not ask: healthd anywhere, consensus of a node that does not lead.
-    assert run(lead, "restart", "healthd").strip() == "done"
+    said = run(lead, "restart", "healthd")
+    assert said == f"The healthd process of {lead.name} runs again, with pid {lead.child_pid('healthd')}.\n"
     t = Terminal(lead, "override", "true")
     t.read_until("(yes/no)")
     t.type("yes\n")
@@ -104,8 +105,8 @@ def forming(c):
     assert run(first, "members").count(" voter") == 3
     # From a node that does not lead, the leader is found on the list.
     members[0] += f"@{url(first)}"
-    assert "done: a cluster of 3" in run(third, "bootstrap", *members)
-    assert "done: a cluster of 3" in run(first, "bootstrap", members[0])  # the others stay members
+    assert "form a cluster of 3" in run(third, "bootstrap", *members)
+    assert "form a cluster of 3" in run(first, "bootstrap", members[0])  # the others stay members
 
 
 def waiting(c):
@@ -296,7 +297,7 @@ def replacing(c):
     cl.wait_for(lambda: "unreachable for" in run(lead, "status"), 10, "the old member's silence")
     found = json.loads(run(lead, "--json", "doctor", code=4))
     assert any(f["check"] == "contact" and third.name in f["text"] and "losing its storage" in f["fix"] for f in found), found
-    assert run(lead, "add-voter", third.name, third.consensus_addr) == "done\n"  # takes the old member's place
+    assert f"{third.name} is a voter." in run(lead, "add-voter", third.name, third.consensus_addr)  # takes the old member's place
     run(lead, "remove", third.name, "--yes")
     assert "no member is called" in run(lead, "remove", third.name, "--yes")
     run(lead, "add-voter", third.name, third.consensus_addr)

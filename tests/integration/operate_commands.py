@@ -2,6 +2,7 @@
 import http.server
 import json
 import os
+import re
 import select
 import signal
 import stat
@@ -41,15 +42,19 @@ def other_nodes(c):
     assert json.loads(asked.ctl("status", "--json", "--node", third.name))["node"] == third.name
     assert asked.ctl("call", "conductor_leader", "--node", lead.name) == "true\n"
     assert "nobody is not a member" in asked.ctl("pause", "--node", "nobody", code=1)
-    assert asked.ctl("pause", "--node", third.name) == "done\n"
+    assert asked.ctl("pause", third.name).startswith(f"{third.name} is paused.")
     assert [n.call("conductor_paused") for n in (lead, asked, third)] == [False, False, True]
     assert "not ready: paused" in asked.ctl("wait-ready", "--node", third.name, "--timeout", "0", code=4)
     cl.wait_for(lambda: "paused" in lead.ctl("status"), 10, "the pause to be known")
     assert f"{third.name} is not ready: paused. To try anyway" in asked.ctl("transfer", third.name, code=1)
-    asked.ctl("resume", "--node", third.name)
-    asked.ctl("transfer", third.name)
+    assert asked.ctl("resume", "--node", third.name) == f"{third.name} is not paused.\n"
+    before = lead.status()["unsafe_head"]["number"]
+    said = asked.ctl("transfer", "--node", third.name)
+    block = re.fullmatch(rf"{third.name} leads, and continued from block (\d+)\.\n", said)
+    assert block and before <= int(block[1]) <= third.status()["unsafe_head"]["number"], said
     assert asked.ctl("leader").startswith(third.name)
-    assert asked.ctl("transfer") == "done\n" and not third.call("conductor_leader")
+    said = asked.ctl("transfer")
+    assert said.startswith(f"{c.wait_leader().name} leads") and not third.call("conductor_leader")
     assert "healthcheck.interval" in asked.ctl("settings", "--node", lead.name)
 
 
@@ -57,11 +62,12 @@ def members(c):
     lead, asked, third = roles(c)
     asked.ctl("demote", third.name, "--yes")
     assert "has no vote" in asked.ctl("transfer", third.name, code=1)
-    assert asked.ctl("add-voter", third.name) == "done\n"
+    said = asked.ctl("add-voter", third.name)
+    assert said == f"{third.name} is a voter. The cluster has 3 voters, and a quorum needs 2.\n"
     assert "give its address" in asked.ctl("add-voter", "nobody", code=2)
     assert "no member reports" in asked.ctl("adopt-head", "1000000", "0x" + "ab" * 32, "--yes", code=1)
-    assert asked.ctl("remove", asked.name, "--yes") == "done\n"  # its own removal cuts the call off
-    assert third.ctl("add-voter", asked.name, asked.consensus_addr) == "done\n"
+    assert "is no longer a member" in asked.ctl("remove", asked.name, "--yes")  # its own removal cuts the call off
+    assert f"{asked.name} is a voter." in third.ctl("add-voter", asked.name, asked.consensus_addr)
     assert lead.ctl("members").count(" voter") == 3
 
 

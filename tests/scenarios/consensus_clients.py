@@ -224,7 +224,7 @@ def base_leads_again(s):
     with frozen_conductor(old):
         s.cost("the leader's conductor hangs", lambda: None, lambda: wait_acknowledged(s, 10), 5)
     if is_outside(s):
-        cl.wait_for(lambda: "fix: restart" in doctor(old), 20, "doctor to ask for a restart")
+        cl.wait_for(lambda: re.search("(fix|next step): restart", doctor(old)), 20, "doctor to ask for a restart")
         for _ in range(30):
             assert not is_ready(old), f"{old.name} is ready although its client repeats a refused commit"
             time.sleep(0.1)

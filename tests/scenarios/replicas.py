@@ -1,5 +1,6 @@
 """Three voters and a replica whose op-node cannot fetch blocks from peers (docs/replicas.md)."""
 import json
+import re
 import time
 
 import pytest
@@ -100,7 +101,7 @@ def a_replica_fills_holes_and_each_is_counted_once(s):
 def a_replica_never_gets_a_vote(s):
     lead, replica = begin(s)
     assert replica.status()["replica"] and not lead.status()["replica"]
-    assert "replica  follows the chain" in lead.ctl("status")
+    assert re.search(r" replica .* follows the chain", lead.ctl("status"))
     replica.ctl("wait-ready")
     assert findings(replica) == {} == findings(lead)
     assert "is a replica, which never gets a vote" in lead.ctl("add-voter", replica.name, code=1)

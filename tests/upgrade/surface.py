@@ -65,7 +65,8 @@ def commands_and_options(ctl):
     rows = re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", text.partition("some commands:")[2], re.M)
     for name in [] if is_old else commands:
         own = run(ctl, "help", *name.split()).stdout.partition("\nOptions:\n")[2].partition("\n\n")[0]
-        rows += [(option, name, words) for option, words in re.findall(r"^  (-\S+)(.*)", re.sub(r"\n   +", " ", own), re.M)]
+        own = re.sub(r"\n   +", " ", own)
+        rows += [(option, name, words) for option, words in re.findall(r"^  (-\S+)(.*)", own, re.M)]
     facts = {f"command {name}" for name in commands}
     for option, names, words in rows:
         spellings = (option, *re.findall(r"also (-\w)\)", words))

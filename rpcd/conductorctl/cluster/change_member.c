@@ -5,8 +5,7 @@
 #include <string.h>
 
 /* Prints "nothing to do" and returns true if the membership is the same as `before` the command. Like the Go
- * op-conductor, rpcd reports success for a membership change that has no effect, and "done" would mislead the
- * operator. */
+ * op-conductor, rpcd reports success for a membership change that has no effect, which would mislead the operator. */
 static bool explain_no_effect(const struct ctl_request *req, const struct conductor_status *before)
 {
     struct conductor_status *now = NULL;

@@ -38,7 +38,7 @@ char *cluster_make_params(const char *first, const char *second, bool is_forced)
 uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s);
 /* Prints a human-readable line on stdout, or on stderr with --json. */
 __attribute__((format(printf, 2, 3))) void cluster_print_line(const struct ctl_request *req, const char *fmt, ...);
-/* Prints "done", or "null" with --json. */
+/* Prints the outcome with ctl_print_outcome, or "null" with --json. */
 void cluster_print_done(const struct ctl_request *req);
 
 /* A survey calls all members and the node at --rpc concurrently. It holds the latest call to each of them. */

@@ -90,7 +90,7 @@ int ctl_drain(const struct ctl_request *req)
     status =
         cluster_wait(req, is_decided, name, has_target ? cluster_read_seconds_ms(req->timeout, TRANSFER_TIMEOUT_S) : 0);
     if (is_led_by_other(status, name)) {
-        cluster_print_line(req, "%s is drained, and %s leads. To end that: conductorctl undrain %s", name,
+        cluster_print_line(req, "%s is drained, and %s leads.\nTo end that: conductorctl undrain %s", name,
                            status->leader_id, name);
     } else if (!has_target) {
         cluster_print_line(req, "%s is drained. It may remain the leader until another voter is ready", name);

@@ -30,15 +30,21 @@ uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s)
 void cluster_print_line(const struct ctl_request *req, const char *fmt, ...)
 {
     FILE *out = req->is_json ? stderr : stdout;
+    struct draft draft;
     va_list args;
     va_start(args, fmt);
-    vfprintf(out, fmt, args);
+    vfprintf(draft_open(&draft), fmt, args);
     va_end(args);
-    fputc('\n', out);
+    char *text = draft_close(&draft);
+    terminal_printf(out, terminal_measure(out, false), 0, "%s\n", text);
+    free(text);
     (void)fflush(out);
 }
 
 void cluster_print_done(const struct ctl_request *req)
 {
-    printf("%s\n", req->is_json ? "null" : "done");
+    if (req->is_json)
+        printf("null\n");
+    else
+        ctl_print_outcome(req);
 }

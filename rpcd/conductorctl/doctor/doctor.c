@@ -5,7 +5,6 @@
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/conductorctl/doctor/bench_disk.h"
 #include "rpcd/status_reader/json_field.h"
-#include "shared/base/manual.h"
 #include "shared/base/redact.h"
 #include "shared/base/time_limits.h"
 #include "shared/proto/chain_facts.h"
@@ -22,27 +21,6 @@ static void print_json(const struct doctor_report *r)
     cJSON *list = doctor_report_to_json(r);
     ctl_print_json_line(list);
     cJSON_Delete(list);
-}
-
-void doctor_print_report(FILE *out, const struct doctor_report *r)
-{
-    unsigned counts[3] = {0};
-    for (const struct doctor_finding *f = r->findings; f < r->findings + r->count; f++) {
-        const bool is_advice = f->advice[0] != '\0';
-        counts[f->severity]++;
-        fprintf(out, "%-8s %s\n", is_advice ? "advice" : doctor_severity_name(f->severity), f->text);
-        if (f->fix[0] != '\0')
-            fprintf(out, "%-8s fix: %s\n", "", f->fix);
-        if (is_advice)
-            fprintf(out, "%-8s suggestion: %s\n", "", f->advice);
-        if (f->severity != DOCTOR_OK)
-            fprintf(out, "%-8s runbook: " MANUAL_DIR "runbooks.md#%s\n", "", f->code);
-    }
-    const struct doctor_finding *next = doctor_next_step(r);
-    if (next != NULL && counts[DOCTOR_ERROR] + counts[DOCTOR_WARNING] > 1)
-        fprintf(out, "next step: %s\n%-8s fix: %s\n", next->text, "", next->fix);
-    fprintf(out, "%u error%s, %u warning%s\n", counts[DOCTOR_ERROR], counts[DOCTOR_ERROR] == 1 ? "" : "s",
-            counts[DOCTOR_WARNING], counts[DOCTOR_WARNING] == 1 ? "" : "s");
 }
 
 /* Calls a method without parameters on the member `name`. The conductor at req->rpc forwards the call. */
@@ -195,7 +173,7 @@ int ctl_doctor(const struct ctl_request *req)
     if (req->is_json)
         print_json(r);
     else
-        doctor_print_report(stdout, r);
+        doctor_print_report(stdout, terminal_measure(stdout, req->is_verbose), r);
     code = doctor_exit_code(doctor_worst(r));
 out:
     ctl_status_free(status);

@@ -4,6 +4,7 @@
 #define OC_RPCD_CONDUCTORCTL_DOCTOR_DOCTOR_H
 
 #include "rpcd/conductorctl/call.h"
+#include "rpcd/conductorctl/terminal.h"
 #include "rpcd/findings/findings.h"
 
 #include <stdio.h>
@@ -26,8 +27,9 @@ struct doctor_settings {
  * answer. */
 void doctor_check_settings(struct doctor_report *r, const struct doctor_settings *members, unsigned count);
 
-/* Prints the findings as text. Advice has its own label here, although its severity in JSON is "ok". */
-void doctor_print_report(FILE *out, const struct doctor_report *r);
+/* Prints the findings as text, beginning with the one to fix first. Advice has its own label here, although its
+ * severity in JSON is "ok". */
+void doctor_print_report(FILE *out, struct terminal t, const struct doctor_report *r);
 int doctor_exit_code(enum doctor_severity worst);
 
 #endif

@@ -1,4 +1,4 @@
-/* Prints the cluster's members as a table, based on the status of one node. */
+/* Prints the cluster's members as a table, and the notices above it, based on the status of one node. */
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/findings/check_batches.h"
 #include "rpcd/findings/expected_symptoms.h"
@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+/* If the names leave fewer columns for the state, each name gets a line of its own. */
 #define STATE_COLUMNS_MIN 26
 #define STATE_SIZE 96
 
@@ -91,7 +92,7 @@ static void print_halt(FILE *out, const struct conductor_status *s)
     ctl_print_unposted(out, s);
 }
 
-static void print_notices(FILE *out, const struct conductor_status *s)
+void ctl_print_notices(FILE *out, const struct conductor_status *s)
 {
     if (s->non_member_reason != REASON_NONE)
         fprintf(out, "this node is not a member, so what follows may be out of date: ask a member\n");
@@ -100,6 +101,9 @@ static void print_notices(FILE *out, const struct conductor_status *s)
     FOR_EACH_MEMBER (m, s)
         if (m->is_drained)
             fprintf(out, "%s is drained. To let it lead again: conductorctl undrain %s\n", m->id, m->id);
+    FOR_EACH_MEMBER (m, s)
+        if (m->version[0] != '\0' && strcmp(m->version, s->version) != 0)
+            fprintf(out, "%s runs %s, this node %s\n", m->id, m->version, s->version);
 }
 
 int ctl_column_width(const struct conductor_status *status, bool is_address, int least)
@@ -110,47 +114,65 @@ int ctl_column_width(const struct conductor_status *status, bool is_address, int
     return (int)width;
 }
 
-static void print_names(FILE *out, const struct conductor_status *s, char mark, const char *id, const char *addr)
+struct columns {
+    int name, head, lag;
+};
+
+/* The state comes last, so that a long one can continue below itself. */
+static void print_row(FILE *out, struct terminal t, struct columns widths, const char *const cells[5])
 {
-    fprintf(out, "%c %-*s %-*s ", mark, ctl_column_width(s, false, 20), id, ctl_column_width(s, true, 24), addr);
+    const bool is_name_apart = strlen(cells[0]) > (size_t)widths.name;
+    char start[CTL_NAME_SIZE + 96];
+    if (is_name_apart)
+        fprintf(out, "%s\n", cells[0]);
+    snprintf(start, sizeof start, "%-*s  %-7s  %*s  %*s  ", widths.name, is_name_apart ? "" : cells[0], cells[1],
+             widths.head, cells[2], widths.lag, cells[3]);
+    terminal_printf(out, t, (unsigned)strlen(start), "%s%s\n", start, cells[4]);
 }
 
-static void print_member(FILE *out, const struct conductor_status *s, const struct member_status *m, int state_width,
-                         uint64_t highest)
+static bool has_lag(const struct member_status *m)
 {
-    char state[STATE_SIZE], head[24] = "-", lag[24] = "-", contact[24] = "-";
-    describe_member(s, m, state);
-    if (m->unsafe_head.is_known)
-        snprintf(head, sizeof head, "%" PRIu64, m->unsafe_head.number);
-    if (m->unsafe_head.is_known && m->is_current && !expected_outdated_heads(m))
-        snprintf(lag, sizeof lag, "%" PRIu64, highest - m->unsafe_head.number);
-    if (m->contact_age_ms != STATUS_NEVER && !m->is_self)
-        snprintf(contact, sizeof contact, "%" PRIu64 " ms", m->contact_age_ms);
-    print_names(out, s, m->is_self ? '*' : ' ', m->id, m->addr);
-    fprintf(out, "%-8s %-*s %10s %5s %9s\n", member_suffrage(m), state_width, state, head, lag, contact);
+    return m->unsafe_head.is_known && m->is_current && !expected_outdated_heads(m);
 }
 
-void ctl_print_cluster(FILE *out, const struct conductor_status *status)
+static int count_digits(uint64_t number, uint64_t least)
 {
-    uint64_t highest = 0, width = STATE_COLUMNS_MIN;
+    return (int)max_u64((uint64_t)snprintf(NULL, 0, "%" PRIu64, number), least);
+}
+
+static struct columns measure_columns(struct terminal t, const struct conductor_status *s, uint64_t highest)
+{
+    uint64_t lag = 0;
+    FOR_EACH_MEMBER (m, s)
+        if (has_lag(m))
+            lag = max_u64(lag, highest - m->unsafe_head.number);
+    struct columns widths = {.name = ctl_column_width(s, false, strlen("NODE")),
+                             .head = count_digits(highest, strlen("HEAD")),
+                             .lag = count_digits(lag, strlen("LAG"))};
+    const int before_state = widths.name + (int)strlen("  standby  ") + widths.head + 2 + widths.lag + 2;
+    if (t.columns > 0 && before_state + STATE_COLUMNS_MIN > (int)t.columns)
+        widths.name = strlen("NODE");
+    return widths;
+}
+
+void ctl_print_member_table(FILE *out, struct terminal t, const struct conductor_status *status)
+{
+    uint64_t highest = 0;
     if (status->member_count == 0) {
-        fprintf(out, "this node %s\n", conductor_status_explain_no_leader(status));
+        terminal_printf(out, t, 0, "this node %s\n", conductor_status_explain_no_leader(status));
         return;
     }
-    FOR_EACH_MEMBER (m, status) {
-        char state[STATE_SIZE];
-        describe_member(status, m, state);
-        width = max_u64(width, strlen(state));
+    FOR_EACH_MEMBER (m, status)
         highest = max_u64(highest, m->unsafe_head.number);
+    const struct columns widths = measure_columns(t, status, highest);
+    print_row(out, t, widths, (const char *const[]){"NODE", "VOTE", "HEAD", "LAG", "STATE"});
+    FOR_EACH_MEMBER (m, status) {
+        char state[STATE_SIZE], head[24] = "-", lag[24] = "-";
+        describe_member(status, m, state);
+        if (m->unsafe_head.is_known)
+            snprintf(head, sizeof head, "%" PRIu64, m->unsafe_head.number);
+        if (has_lag(m))
+            snprintf(lag, sizeof lag, "%" PRIu64, highest - m->unsafe_head.number);
+        print_row(out, t, widths, (const char *const[]){m->id, member_suffrage(m), head, lag, state});
     }
-    print_notices(out, status);
-    fprintf(out, "%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", status->voters, status->voters == 1 ? "" : "s",
-            status->quorum, status->has_leader ? status->leader_id : "unknown", status->term);
-    print_names(out, status, ' ', "NODE", "ADDRESS");
-    fprintf(out, "%-8s %-*s %10s %5s %9s\n", "VOTE", (int)width, "STATE", "HEAD", "LAG", "HEARD");
-    FOR_EACH_MEMBER (m, status)
-        print_member(out, status, m, (int)width, highest);
-    FOR_EACH_MEMBER (m, status)
-        if (m->version[0] != '\0' && strcmp(m->version, status->version) != 0)
-            fprintf(out, "  %s runs %s, this node %s\n", m->id, m->version, status->version);
 }

@@ -16,10 +16,10 @@ static const char *text(const cJSON *object, const char *key)
     return s[0] != '\0' ? s : "-";
 }
 
-static void print_status(const cJSON *result)
+static void print_status(const struct ctl_request *req, const cJSON *result)
 {
     struct conductor_status *status = ctl_status_from_json(cJSON_Duplicate(result, true));
-    ctl_print_status(stdout, status);
+    ctl_print_status(stdout, terminal_measure(stdout, req->is_verbose), status);
     ctl_status_free(status);
 }
 
@@ -118,7 +118,7 @@ void ctl_print_json_line(const cJSON *value)
 void ctl_print(const struct ctl_request *req, const cJSON *result)
 {
     if (!req->is_json && strcmp(req->command, "status") == 0)
-        print_status(result);
+        print_status(req, result);
     else if (!req->is_json && strcmp(req->command, "members") == 0)
         print_members(result);
     else if (!req->is_json && strcmp(req->command, "settings") == 0)
@@ -126,7 +126,7 @@ void ctl_print(const struct ctl_request *req, const cJSON *result)
     else if (!req->is_json && strcmp(req->command, "leader") == 0)
         printf("%s %s\n", text(result, "id"), text(result, "addr"));
     else if (!req->is_json && strcmp(req->command, "call") != 0 && cJSON_IsNull(result))
-        printf("done\n");
+        ctl_print_outcome(req);
     else
         print_json(result, strcmp(req->command, "payload") == 0 || !cJSON_IsObject(result));
 }

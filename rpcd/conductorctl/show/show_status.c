@@ -3,11 +3,15 @@
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/findings/verdict.h"
 #include "rpcd/status_reader/status_words.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 #define LABEL "%-14s "
+#define LABEL_COLUMNS 15
+/* A smaller terminal scrolls, which is better than to hide the headline. */
+#define SUMMARY_ROWS_MIN 4
 #define SEE_DOCTOR " (see conductorctl doctor)"
 
 static const char *yes_no(bool value)
@@ -52,6 +56,18 @@ static void print_endpoints(FILE *out, const struct conductor_status *s)
     }
 }
 
+static void print_addresses(FILE *out, const struct conductor_status *s)
+{
+    const char *label = "addresses";
+    FOR_EACH_MEMBER (m, s) {
+        fprintf(out, LABEL "%s: %s", label, m->id, m->addr);
+        if (m->contact_age_ms != STATUS_NEVER && !m->is_self)
+            fprintf(out, ", last message %" PRIu64 " ms ago", m->contact_age_ms);
+        fprintf(out, "\n");
+        label = "";
+    }
+}
+
 static void print_eligibility(FILE *out, const struct conductor_status *s)
 {
     const char *label = "eligibility";
@@ -83,7 +99,8 @@ static void print_chain(FILE *out, const struct conductor_status *s)
         fprintf(out, LABEL "%s, op-nodes at block %" PRIu64 SEE_DOCTOR "\n", "recovery",
                 words_describe_recovery(s->recovery.state), s->recovery.head.number);
     if (s->safe_mark > 0)
-        fprintf(out, LABEL "%" PRIu64 ", finalized %" PRIu64 "\n", "safe by quorum", s->safe_mark, s->finalized_mark);
+        fprintf(out, LABEL "a quorum reports block %" PRIu64 " as safe, and %" PRIu64 " as finalized\n", "on L1",
+                s->safe_mark, s->finalized_mark);
     if (s->chain.is_known)
         fprintf(out, LABEL "%" PRIu64 " on L1 %" PRIu64 ", genesis %s\n", "chain", s->chain.l2_id, s->chain.l1_id,
                 s->chain.genesis);
@@ -106,7 +123,7 @@ static void print_conductor(FILE *out, const struct conductor_status *s)
                 s->highest_level);
     if (s->lost_index > 0)
         fprintf(out, LABEL "has lost its tail, up to entry %" PRIu64 SEE_DOCTOR "\n", "raft log", s->lost_index);
-    fprintf(out, LABEL "%s%s%s%s\n", "conducting", yes_no(s->is_active), s->is_paused ? ", paused" : "",
+    fprintf(out, LABEL "%s%s%s%s\n", "active", yes_no(s->is_active), s->is_paused ? ", paused" : "",
             s->is_stopped ? ", stopped" : "", s->halt.kind != HALT_NONE ? ", halted" : "");
     fprintf(out, LABEL "%s%s%s%s\n", "healthy", yes_no(s->is_healthy), has_text ? " (" : "", s->health_text,
             has_text ? ")" : "");
@@ -135,13 +152,10 @@ static void print_next_fork(FILE *out, const struct conductor_status *s)
     fprintf(out, "next hard fork: %s\n", text);
 }
 
-void ctl_print_status(FILE *out, const struct conductor_status *s)
+static void print_details(FILE *out, const struct conductor_status *s)
 {
-    print_verdict(out, s);
-    ctl_print_cluster(out, s);
-    print_next_fork(out, s);
-    fprintf(out, "\n");
     print_conductor(out, s);
+    print_addresses(out, s);
     print_eligibility(out, s);
     print_chain(out, s);
     print_endpoints(out, s);
@@ -155,4 +169,60 @@ void ctl_print_status(FILE *out, const struct conductor_status *s)
     for (const struct status_process *p = s->processes; p < s->processes + s->process_count; p++)
         fprintf(out, "  %-12s %-18s pid %-8" PRIu64 " restarts %" PRIu64 "\n", p->name, describe_process(s, p), p->pid,
                 p->restarts);
+}
+
+/* Returns the headline and the notices, wrapped. The caller frees the text. */
+static char *write_summary(struct terminal t, const struct conductor_status *s)
+{
+    struct draft draft;
+    FILE *out = draft_open(&draft);
+    print_verdict(out, s);
+    ctl_print_notices(out, s);
+    print_next_fork(out, s);
+    char *text = draft_close(&draft);
+    terminal_print(draft_open(&draft), t, 0, text);
+    free(text);
+    return draft_close(&draft);
+}
+
+/* Returns the member table and the lines around it, wrapped. The caller frees the text. */
+static char *write_table(struct terminal t, const struct conductor_status *s)
+{
+    struct draft draft;
+    FILE *out = draft_open(&draft);
+    fprintf(out, "\n");
+    ctl_print_member_table(out, t, s);
+    fprintf(out, "\n");
+    if (s->member_count > 0)
+        terminal_printf(out, t, 0, "%u voter%s, %u needed; leader %s, term %" PRIu64 "\n", s->voters,
+                        s->voters == 1 ? "" : "s", s->quorum, s->has_leader ? s->leader_id : "unknown", s->term);
+    if (t.is_brief)
+        terminal_printf(out, t, 0, "This is the view of %s. For details, add --verbose.\n", s->node);
+    return draft_close(&draft);
+}
+
+/* The summary gives way to the table, because a halt's reason and the notices have no useful limit. */
+static void print_summary(FILE *out, struct terminal t, const char *summary, unsigned table_rows)
+{
+    const unsigned rows = (unsigned)max_u64(saturating_sub(t.rows, TERMINAL_SHELL_ROWS + table_rows), SUMMARY_ROWS_MIN);
+    if (!t.is_brief || terminal_count_rows(t, summary) <= rows)
+        fprintf(out, "%s", summary);
+    else
+        fprintf(out, "%.*s[...] --verbose shows the rest.\n", (int)terminal_fit_rows(t, summary, rows - 1), summary);
+}
+
+void ctl_print_status(FILE *out, struct terminal t, const struct conductor_status *s)
+{
+    char *summary = write_summary(t, s), *table = write_table(t, s);
+    print_summary(out, t, summary, terminal_count_rows(t, table));
+    fprintf(out, "%s", table);
+    free(summary);
+    free(table);
+    if (t.is_brief)
+        return;
+    struct draft draft;
+    print_details(draft_open(&draft), s);
+    char *details = draft_close(&draft);
+    terminal_print(out, t, LABEL_COLUMNS, details);
+    free(details);
 }

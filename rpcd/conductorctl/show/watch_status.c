@@ -8,13 +8,12 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
 
 #define PERIOD_MS 250
 #define CALL_TIMEOUT_MS 2000
-#define ROWS_DEFAULT 24
+#define EVENT_INDENT 4
 /* SCREEN_BEGIN switches to the terminal's alternate screen, hides the cursor and disables line wrapping. SCREEN_END
  * reverts all three. */
 #define SCREEN_BEGIN "\033[?1049h\033[?25l\033[?7l"
@@ -74,39 +73,41 @@ static bool refresh(const struct ctl_request *req, const char *method, const cha
     return true;
 }
 
-static void print_view(FILE *out, const char *rpc, const struct view *v)
+static void print_view(FILE *out, struct terminal t, const char *rpc, const struct view *v)
 {
     const cJSON *events = field_get(v->events, "events");
-    fprintf(out, "op-conductor at %s   q ends\n%s\n", REDACTED(SECRET_IN_URL, rpc),
-            v->is_lost ? "DOES NOT ANSWER; this is what it said last" : "");
     struct conductor_status decoded;
+    struct draft draft;
+    terminal_printf(out, t, 0, "op-conductor at %s   q ends\n%s\n", REDACTED(SECRET_IN_URL, rpc),
+                    v->is_lost ? "DOES NOT ANSWER; this is what it said last" : "");
     conductor_status_decode(v->status, &decoded);
-    ctl_print_status(out, &decoded);
-    fprintf(out, "\nevents, newest first\n");
+    ctl_print_status(out, t, &decoded);
+    fprintf(draft_open(&draft), "\nevents, newest first\n");
     for (int i = cJSON_GetArraySize(events); i-- > 0;)
-        ctl_print_event(out, cJSON_GetArrayItem(events, i));
+        ctl_print_event(draft.out, cJSON_GetArrayItem(events, i));
+    char *text = draft_close(&draft);
+    terminal_print(out, t, EVENT_INDENT, text);
+    free(text);
 }
 
-static void draw(const char *rpc, const struct view *v)
+static void draw(const struct ctl_request *req, const struct view *v)
 {
-    struct winsize size;
-    const unsigned rows = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0 ? size.ws_row : ROWS_DEFAULT;
-    char *text = NULL;
-    size_t text_len;
-    FILE *out = open_memstream(&text, &text_len);
-    if (out == NULL)
-        return;
-    print_view(out, rpc, v);
-    const char *line = fclose(out) == 0 ? text : "";
+    const struct terminal t = terminal_measure(stdout, req->is_verbose);
+    struct draft draft;
+    print_view(draft_open(&draft), t, req->rpc, v);
+    char *text = draft_close(&draft);
+    const char *line = text;
     printf("\033[H");
-    for (unsigned row = 0; row < rows && *line != '\0'; row++) {
+    for (unsigned row = 0; row < t.rows && *line != '\0'; row++) {
         const size_t len = strcspn(line, "\n");
-        printf("%s%.*s\033[K", row > 0 ? "\n" : "", (int)len, line);
+        /* After a character in the last column, the cursor stays on it, and erasing would remove it. */
+        printf("%s%.*s%s", row > 0 ? "\n" : "", (int)len, line, len < t.columns ? "\033[K" : "");
         line += len;
         if (*line == '\n')
             line++;
     }
-    printf("\033[J");
+    if (terminal_count_rows(TERMINAL_NONE, text) < t.rows)
+        printf("\n\033[J");
     free(text);
 }
 
@@ -127,7 +128,7 @@ int ctl_watch_status(const struct ctl_request *req)
     do {
         v.is_lost = !refresh(req, "conductor_status", "[]", &v.status) ||
                     !refresh(req, "conductor_events", "[null,40]", &v.events);
-        draw(req->rpc, &v);
+        draw(req, &v);
     } while (fflush(stdout) == 0 && is_over == 0 && !wait_for_quit(has_keys) && is_over == 0);
     printf(SCREEN_END);
     (void)fflush(stdout);

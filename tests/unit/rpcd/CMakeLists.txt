@@ -24,6 +24,8 @@ oc_add_unit_test(ctl_doctor_findings SOURCES conductorctl/doctor_findings_test.c
 oc_add_unit_test(ctl_doctor_waits SOURCES conductorctl/doctor_waits_test.c LIBS oc_ctl oc_rpcd)
 oc_add_unit_test(ctl_command_line SOURCES conductorctl/command_line_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_command_help SOURCES conductorctl/command_help_test.c LIBS oc_ctl)
+oc_add_unit_test(ctl_terminal SOURCES conductorctl/terminal_test.c LIBS oc_ctl)
+oc_add_unit_test(ctl_outcome SOURCES conductorctl/outcome_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_cluster SOURCES conductorctl/cluster_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_rolling_plan SOURCES conductorctl/rolling_plan_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_restart_cases SOURCES conductorctl/restart_cases_test.c LIBS oc_ctl)

@@ -141,7 +141,7 @@ static void status_says_what_a_halt_means(void **state)
         char *text = NULL;
         size_t len;
         FILE *out = open_memstream(&text, &len);
-        ctl_print_cluster(out, status);
+        ctl_print_notices(out, status);
         assert_int_equal(fclose(out), 0);
         assert_has(i, text, rows[i][1]);
         assert_null(strstr(text, rows[i][2]));
@@ -214,7 +214,7 @@ static void status_shows_orders(void **state)
     size_t len;
     FILE *out = open_memstream(&text, &len);
     (void)state;
-    ctl_print_cluster(out, status);
+    ctl_print_status(out, TERMINAL_NONE, status);
     assert_int_equal(fclose(out), 0);
     assert_has(0, text, "HALTED: exploit? (ordered by alice at 19");
     assert_has(0, text, "b is drained");

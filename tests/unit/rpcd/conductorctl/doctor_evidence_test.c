@@ -83,7 +83,7 @@ static void look(void)
     doctor_check_retention(&report, status);
     verdict_summarize(status, &report, &verdict);
     FILE *out = open_memstream(&printed, &len);
-    ctl_print_status(out, status);
+    ctl_print_status(out, TERMINAL_NONE, status);
     fclose(out);
     ctl_status_free(status);
     free(text);

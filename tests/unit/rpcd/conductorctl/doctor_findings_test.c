@@ -399,11 +399,12 @@ static void advice_has_its_own_label(void **state)
     doctor_pass(&report, FINDING_NO_LEADER, "a leads");
     doctor_advise(&report, FINDING_BLOCK_TOO_LARGE, "set a flag", "the chain could stall");
     FILE *out = open_memstream(&text, &len);
-    doctor_print_report(out, &report);
+    doctor_print_report(out, TERMINAL_NONE, &report);
     fclose(out);
-    assert_string_equal(text, "ok       a leads\n"
+    assert_string_equal(text, "No problem was found.\n"
                               "advice   the chain could stall\n"
                               "         suggestion: set a flag\n"
+                              "ok       a leads\n"
                               "0 errors, 0 warnings\n");
     free(text);
     cJSON *json = doctor_finding_to_json(&report.findings[1]);

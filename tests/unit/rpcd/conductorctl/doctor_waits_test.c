@@ -94,7 +94,7 @@ static void look(void)
     doctor_check_links(&report, status);
     verdict_summarize(status, &report, &verdict);
     FILE *out = open_memstream(&printed, &len);
-    ctl_print_status(out, status);
+    ctl_print_status(out, TERMINAL_NONE, status);
     fclose(out);
     ctl_status_free(status);
     for (unsigned owner = 0; owner <= ROLE_RELAY; owner++)
@@ -134,7 +134,7 @@ static void test_a_leader_that_commits_waits_for_nothing(void **state)
     assert_null(find("waits"));
     expect_part(json, "\"waits_for\":null,\"waits_for_text\":\"\"");
     expect_part(metrics, "op_conductor_waits_for{reason=\"nothing\"} 1\n");
-    expect_part(printed, "leads, ready, sequencing ");
+    expect_part(printed, "leads, ready, sequencing\n");
     assert_null(strstr(printed, "waits"));
     assert_int_equal(verdict.level, VERDICT_GOOD);
 }
@@ -163,7 +163,7 @@ static void test_every_reason_is_shown(void **state)
         snprintf(part, sizeof part, "op_conductor_waits_for{reason=\"%s\"} 1\n", words->name);
         expect_part(metrics, part);
         expect_part(metrics, "op_conductor_waits_for{reason=\"nothing\"} 0\n");
-        expect_part(printed, "leads, ready, not sequencing ");
+        expect_part(printed, "leads, ready, not sequencing\n");
         assert_null(strchr(strstr(printed, "3 voters"), '_'));
         snprintf(part, sizeof part, "\nwaits for      %s\n", words->phrase);
         expect_part(printed, part);
@@ -240,7 +240,7 @@ static void test_a_follower_sees_that_the_leader_does_not_sequence(void **state)
     a->report.sequencing = 0;
     own.wait_reason = WAIT_STOP; /* that is not the leader's reason */
     expect_part(expect("leader")->text, "b leads, but does not sequence");
-    expect_part(printed, "leads, ready, not sequencing ");
+    expect_part(printed, "leads, ready, not sequencing\n");
     expect_part(verdict.text, "b leads, but its sequencer is not running");
     b->report.sequencing = 1;
     assert_null(find("leader"));
@@ -421,7 +421,7 @@ static void test_a_hung_op_node_is_not_running(void **state)
     size_t len;
     (void)state;
     FILE *out = open_memstream(&printed, &len);
-    ctl_print_status(out, status);
+    ctl_print_status(out, TERMINAL_NONE, status);
     fclose(out);
     expect_part(printed, "op-node      not responding");
     report.count = 0;
