@@ -1,20 +1,19 @@
 #!/usr/bin/env python3
-"""Builds op-conductor and runs a cluster of three nodes on this machine, each with a simulated op-node.
+"""Builds op-conductor and runs a cluster of three nodes on this machine, each with
+a simulated op-node. A live table shows the cluster, and Ctrl-C stops it.
 
-  packaging/devnet                      starts the cluster and shows it in a live table; Ctrl-C stops it
+While it runs, you can use these commands in a second terminal:
 
-While it runs, you can use these in a second terminal:
-
-  packaging/devnet status               prints the table once
-  packaging/devnet kill leader          kills all processes of the leader; they start again after 3 s
-  packaging/devnet kill sequencer-2     the same for another node
-  packaging/devnet kill rpcd@leader     kills one worker of a node: consensus, healthd, rpcd or relay
-  packaging/devnet kill op-node@leader  kills the op-node of a node
-  packaging/devnet pause [NODE]         pauses one node, or all
-  packaging/devnet resume [NODE]        resumes one node, or all
-  packaging/devnet transfer [NODE]      hands leadership over to another node
-  packaging/devnet ctl ARGUMENTS        runs conductorctl with these arguments on the first node that answers
-  packaging/devnet stop                 stops the cluster
+  status               prints the table once
+  kill leader          kills the leader's processes, which restart after 3 s
+  kill sequencer-2     does the same to another node
+  kill rpcd@leader     kills one worker: consensus, healthd, rpcd or relay
+  kill op-node@leader  kills the op-node of a node
+  pause [NODE]         pauses one node, or all
+  resume [NODE]        resumes one node, or all
+  transfer [NODE]      hands leadership over to another node
+  ctl ARGUMENTS        runs conductorctl on the first node that answers
+  stop                 stops the cluster
 """
 import argparse
 import json
@@ -23,6 +22,7 @@ import pathlib
 import shutil
 import signal
 import sys
+import textwrap
 import threading
 import time
 
@@ -42,8 +42,19 @@ def state_file(directory):
     return pathlib.Path(directory) / "devnet.json"
 
 
-def collect_rows(nodes, rates):
-    """Asks all nodes at once: one that hangs must not stall the table."""
+def terminal_columns():
+    return shutil.get_terminal_size().columns if sys.stdout.isatty() else None
+
+
+def say(text):
+    columns = terminal_columns()
+    line = f"devnet: {text}"
+    print(textwrap.fill(line, columns, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False) if columns else line,
+          flush=True)
+
+
+def collect_table(nodes):
+    """Returns the rows and the notes below them. It asks all nodes at once: one that hangs must not stall the table."""
     results = [None] * len(nodes)
 
     def ask(i, node):
@@ -62,9 +73,10 @@ def collect_rows(nodes, rates):
     for t in threads:
         t.join(2.5)
     heads = [r[0]["unsafe_head"]["number"] for r in results if r and r[0] and r[0].get("unsafe_head")]
-    now = time.monotonic()
-    return [table.row_cells(n.name, *(r or (None, None)), max(heads, default=0), rates, now)
-            for n, r in zip(nodes, results)]
+    rows = [table.row_cells(n.name, *(r or (None, None)), max(heads, default=0)) for n, r in zip(nodes, results)]
+    shown = next((n for n, r in zip(nodes, results) if r and r[0]), nodes[0])
+    return rows, ["", table.describe_takeover(r and r[0] for r in results),
+                  f"status page:      http://127.0.0.1:{shown.rpc_port}/ ({shown.name})"]
 
 
 class Devnet:
@@ -82,7 +94,7 @@ class Devnet:
     def say(self, text):
         if self.tty and self.drawn:
             return
-        print(f"devnet: {text}", flush=True)
+        say(text)
 
     def on_signal(self, _number, _frame):
         self.stopping = True
@@ -107,16 +119,17 @@ class Devnet:
                 return 0
             print(f"devnet: error: {e}; see the logs, {c.dir}/*/op-conductor.log", file=sys.stderr)
             return 1
-        self.say(f"{len(c.nodes)} nodes, a block of {c.payload_bytes} bytes every {c.block_time_ms} ms; Ctrl-C stops the cluster")
-        self.say(f"RPC and status page of {c.nodes[0].name}: http://127.0.0.1:{c.nodes[0].rpc_port}/, logs: {c.dir}/*/op-conductor.log")
+        self.say(f"{len(c.nodes)} nodes, a block of {c.payload_bytes} bytes every {c.block_time_ms} ms")
+        self.say(f"RPC and status page of {c.nodes[0].name}: http://127.0.0.1:{c.nodes[0].rpc_port}/")
+        self.say(f"logs: {min(str(c.dir), os.path.relpath(c.dir), key=len)}/*/op-conductor.log")
         if self.args.flashblocks:
-            self.say(f"to see what a consumer gets: {os.path.relpath(c.bin_dir / 'conductorctl')} flashblocks --follow "
-                     + " ".join(n.relay_url for n in c.nodes))
-        rates = table.Rates()
+            # This command is not wrapped, so that it can be copied.
+            print(f"devnet: to see what a consumer gets: {os.path.relpath(c.bin_dir / 'conductorctl')} flashblocks --follow",
+                  *(n.relay_url for n in c.nodes), flush=True)
         end = time.monotonic() + self.args.seconds if self.args.seconds else None
         while not self.stopping and not (end and time.monotonic() > end):
             self.restart_dead()
-            self.show(collect_rows(c.nodes, rates))
+            self.show(*collect_table(c.nodes))
             for _ in range(10 if not self.tty else 5):
                 if self.stopping:
                     break
@@ -142,16 +155,14 @@ class Devnet:
                 self.restart_at.pop(n.name)
                 self.write_state()
 
-    def show(self, rows):
+    def show(self, rows, notes):
         c = self.cluster
         if not self.tty:
             print(table.plain_line(rows), flush=True)
             return
-        title = (f"op-conductor devnet: {c.block_time_ms} ms blocks, {c.payload_bytes} bytes   "
-                 f"{time.strftime('%H:%M:%S')}   Ctrl-C stops all")
-        lines = table.render(rows, title, color=True)
-        lines.append(table.DIM + "second terminal: packaging/devnet kill leader | kill op-node@leader | transfer | "
-                     "ctl doctor" + table.RESET)
+        title = f"op-conductor devnet   {c.block_time_ms} ms blocks   {time.strftime('%H:%M:%S')}   Ctrl-C stops the cluster"
+        hint = "second terminal:  packaging/devnet kill leader | transfer | ctl status"
+        lines = ["", *table.render(rows, title, [*notes, hint], terminal_columns())]
         if self.drawn:
             sys.stdout.write(f"\033[{self.drawn}A")
         sys.stdout.write("".join(f"\033[2K{line}\n" for line in lines))
@@ -180,8 +191,7 @@ class Devnet:
             print(f"devnet: these processes are still running: {left}", file=sys.stderr)
         try:
             verdict = self.cluster.check_journals()
-            print(f"devnet: journals: {json.dumps(verdict)}" if self.args.verbose else
-                  f"devnet: the chain is sound: {summary_text(verdict)}")
+            say(f"journals: {json.dumps(verdict)}" if self.args.verbose else f"the chain is sound: {summary_text(verdict)}")
         except AssertionError as e:
             print(f"devnet: {e}", file=sys.stderr)
 
@@ -248,9 +258,8 @@ class Remote:
 
     def run(self, command, argument):
         if command == "status":
-            rates = table.Rates()
-            for line in table.render(collect_rows(self.cluster.nodes, rates), "op-conductor devnet", sys.stdout.isatty()):
-                print(line)
+            rows, notes = collect_table(self.cluster.nodes)
+            print(*table.render(rows, "op-conductor devnet", notes, terminal_columns()), sep="\n")
         elif command == "kill":
             if not argument:
                 fail("kill needs a target: leader, NODE, WORKER@NODE or op-node@NODE")

@@ -1,4 +1,5 @@
 """packaging/devnet as a user runs it: the live table, commands from a second terminal, Ctrl-C."""
+import contextlib
 import json
 import os
 import pathlib
@@ -9,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import termios
 import time
 
 import pytest
@@ -18,13 +20,26 @@ from support import ROOT, cl
 DEVNET = ROOT / "tests/devnet/devnet.py"
 
 
+def open_terminal():
+    master, slave = pty.openpty()
+    termios.tcsetwinsize(slave, (24, 80))
+    return master, slave
+
+
+def fit_80_columns(text):
+    """Returns the lines that a terminal shows, after checking their widths."""
+    lines = re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", text.replace("\x1b[H", "\n")).splitlines()
+    assert all(len(line) <= 80 for line in lines), text
+    return lines
+
+
 class Terminal:
     """A devnet that runs in a terminal."""
 
     def __init__(self, bin_dir, directory):
         self.dir = directory
         self.common = ["--dir", directory, "--bin-dir", str(bin_dir)]
-        self.master, slave = pty.openpty()
+        self.master, slave = open_terminal()
         self.process = subprocess.Popen([sys.executable, DEVNET, *self.common, "--block-time", "500", "--flashblocks"],
                                         stdin=subprocess.DEVNULL, stdout=slave, stderr=slave, start_new_session=True)
         os.close(slave)
@@ -52,6 +67,19 @@ class Terminal:
         assert out.returncode == code, f"devnet {words}: exit code {out.returncode}\n{out.stdout}{out.stderr}"
         return out.stdout + out.stderr
 
+    def show(self, *words, until=None):
+        """Runs a command in a second terminal, to its end or until this text appears, and returns its lines."""
+        master, slave = open_terminal()
+        seen = ""
+        with subprocess.Popen([sys.executable, DEVNET, *self.common, *words], stdin=subprocess.DEVNULL, stdout=slave) as process:
+            os.close(slave)
+            with contextlib.suppress(OSError):
+                while not (until and until in seen) and select.select([master], [], [], 30)[0]:
+                    seen += os.read(master, 65536).decode()
+            process.terminate()
+            os.close(master)
+        return fit_80_columns(seen)
+
     def pids(self):
         state = json.loads((pathlib.Path(self.dir) / "devnet.json").read_text())
         return [p for n in state["nodes"] for p in [n["pid"], *cl.descendants(n["pid"])]]
@@ -68,9 +96,17 @@ def test_live(bin_dir):
             seen = subprocess.run(["timeout", "2", *follow], capture_output=True, text=True, check=False)
             assert " index 0 " in seen.stdout, seen
             t.read_until("\x1b[32msequencer-1", 20)  # green: it sequences
+            redrawn = fit_80_columns(t.read_until("second terminal", 20) + t.read_until("second terminal", 20))
+            assert any(line.startswith("status page:      http://127.0.0.1:") for line in redrawn), redrawn
             assert "sequencer-3" in t.command("status")
             log = (pathlib.Path(directory) / "sequencer-1/op-conductor.log").read_text()
             assert re.search(r'^t=\S+:\d\d\.\d{3}\S+ lvl=info msg="OpConductor started"', log, re.M), log
+            assert "Ctrl-C" in "".join(t.show("--help"))
+            brief = t.show("ctl", "status")
+            assert len(brief) <= 22 and "--verbose" in brief[-1], brief
+            assert "processes" in t.show("ctl", "status", "--verbose")
+            assert "events, newest first" in t.show("ctl", "status", "--watch", until="newest first")
+            assert "warning" in t.show("ctl", "doctor")[-1]
             assert "killed rpcd" in t.command("kill", "rpcd@leader")
             assert "sequencer-1 -> sequencer-2" in t.command("transfer", "sequencer-2")
             t.read_until("\x1b[32msequencer-2", 20)
