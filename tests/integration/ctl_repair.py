@@ -1,4 +1,5 @@
 """conductorctl where containers run: names are long, volumes get lost, and conductors exit."""
+import re
 import shutil
 import time
 
@@ -44,5 +45,5 @@ def long_names(c, node):
     node.wait_rpc()
     lead.ctl("add-voter", name, node.consensus_addr)
     for command in ("status", "members"):
-        rows = [line for line in lead.ctl(command).splitlines() if f" {node.host}:" in line]
+        rows = [line for line in lead.ctl(command).splitlines() if re.match(r"\S+ +(\S+:\d+ +)?voter\b", line)]
         assert len(rows) == 3 and len({row.index(" voter") for row in rows}) == 1, rows

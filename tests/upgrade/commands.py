@@ -112,7 +112,7 @@ def watch(c, node):
     with running(c, "--rpc", socket_of(node), "status", "--watch", stdin=theirs, stdout=theirs) as viewer:
         assert all(n.name in read_until(ours, "\033[J") + read_until(ours, "\033[J") for n in c.nodes)
         node.ctl("pause")
-        read_until(ours, ", paused")
+        read_until(ours, "leads, paused" if node.call("conductor_leader") else "  paused")
         node.ctl("resume")
         os.write(ours, b"q")
         read_until(ours, "\033[?1049l")

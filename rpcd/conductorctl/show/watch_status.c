@@ -98,16 +98,16 @@ static void draw(const struct ctl_request *req, const struct view *v)
     char *text = draft_close(&draft);
     const char *line = text;
     printf("\033[H");
-    for (unsigned row = 0; row < t.rows && *line != '\0'; row++) {
+    /* The last row stays empty, because a newline there would scroll the screen. */
+    for (unsigned row = 1; row < t.rows && *line != '\0'; row++) {
         const size_t len = strcspn(line, "\n");
         /* After a character in the last column, the cursor stays on it, and erasing would remove it. */
-        printf("%s%.*s%s", row > 0 ? "\n" : "", (int)len, line, len < t.columns ? "\033[K" : "");
+        printf("%.*s%s\n", (int)len, line, len < t.columns ? "\033[K" : "");
         line += len;
         if (*line == '\n')
             line++;
     }
-    if (terminal_count_rows(TERMINAL_NONE, text) < t.rows)
-        printf("\n\033[J");
+    printf("\033[J");
     free(text);
 }
 
