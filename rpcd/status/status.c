@@ -167,12 +167,7 @@ static void make_printable(char text[TEXT_SIZE])
 
 void status_read_relay(const struct status *s, const struct page_supervisor *supervisor, struct page_relay *ret)
 {
-    /* While the relay is writing its page, the previous copy is used, because waiting for the relay would delay
-     * commits. */
-    static struct page_relay last_read;
-    if (s->pages[ROLE_RELAY] != NULL && page_try_read(s->pages[ROLE_RELAY], ret, sizeof *ret) == 0)
-        last_read = *ret;
-    *ret = last_read;
+    (void)read_page(s->pages[ROLE_RELAY], ret, sizeof *ret);
     make_printable(ret->source);
     make_printable(ret->source_error);
     if (supervisor->children[CHILD_RELAY].state != LIFE_RUNNING)

@@ -5,15 +5,12 @@
 #include "shared/shm/shared_memory.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define PAGE_MAGIC UINT64_C(0x6f70636f70616765)
-/* A write takes microseconds, so a reader first spins for PAGE_READ_SPINS tries. It then yields the CPU before each
- * further try, in case the writer was preempted, and fails after PAGE_READ_TRIES. */
-#define PAGE_READ_SPINS 50
+/* A try fails only if the writer makes progress during the microseconds that the copy takes. */
 #define PAGE_READ_TRIES 250
 #define PAGE_USAGE_EVERY_NS UINT64_C(1000000000)
 #define PAGE_USAGE_WORDS (sizeof(struct process_usage) / 8)
@@ -24,9 +21,10 @@ struct page_shared {
     uint32_t owner;
     uint32_t incarnation;
     _Atomic uint64_t heartbeat_ns; /* The monotonic time of the last heartbeat, or 0 before the first. */
-    _Atomic uint64_t sequence;     /* The seqlock: odd during a write, and 0 if the body was never published. */
+    /* Rises twice in each write. Its lowest bit selects the copy of the body that is not being written. */
+    _Atomic uint64_t sequence;
     _Atomic uint64_t usage[PAGE_USAGE_WORDS];
-    _Atomic uint64_t body[];
+    _Atomic uint64_t bodies[]; /* Two copies of the body. */
 };
 _Static_assert(sizeof(struct page_shared) == 40 + sizeof(struct process_usage), "page header layout");
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "pages need lock-free 64-bit atomics");
@@ -59,7 +57,7 @@ struct page_writer *page_create(enum proc_role owner, uint32_t incarnation, size
     struct page_writer *w = calloc(1, sizeof *w);
     if (w == NULL)
         return NULL;
-    w->map_bytes = sizeof(struct page_shared) + body_bytes;
+    w->map_bytes = sizeof(struct page_shared) + 2 * body_bytes;
     w->shared = shared_memory_create("op-conductor-page", w->map_bytes, &w->fd);
     if (w->shared == NULL) {
         free(w);
@@ -89,7 +87,7 @@ int page_fd(const struct page_writer *w)
 
 void page_publish(struct page_writer *w, const void *body, uint64_t now_mono_ns)
 {
-    page_publish_part(w, body, w->map_bytes - sizeof *w->shared, now_mono_ns);
+    page_publish_part(w, body, w->shared->body_bytes, now_mono_ns);
 }
 
 void page_publish_part(struct page_writer *w, const void *body, size_t len, uint64_t now_mono_ns)
@@ -97,15 +95,16 @@ void page_publish_part(struct page_writer *w, const void *body, size_t len, uint
     struct page_shared *s = w->shared;
     const unsigned char *src = body;
     size_t words = (len < s->body_bytes ? len : s->body_bytes) / 8;
-    uint64_t sequence = atomic_load_explicit(&s->sequence, memory_order_relaxed);
-    atomic_store_explicit(&s->sequence, sequence + 1, memory_order_relaxed);
-    atomic_thread_fence(memory_order_release);
-    for (size_t i = 0; i < words; i++) {
-        uint64_t word;
-        memcpy(&word, src + i * 8, 8);
-        atomic_store_explicit(&s->body[i], word, memory_order_relaxed);
+    for (size_t copy = 0; copy < 2; copy++) {
+        _Atomic uint64_t *dst = s->bodies + copy * (s->body_bytes / 8);
+        atomic_fetch_add_explicit(&s->sequence, 1, memory_order_release);
+        atomic_thread_fence(memory_order_release);
+        for (size_t i = 0; i < words; i++) {
+            uint64_t word;
+            memcpy(&word, src + i * 8, 8);
+            atomic_store_explicit(&dst[i], word, memory_order_relaxed);
+        }
     }
-    atomic_store_explicit(&s->sequence, sequence + 2, memory_order_release);
     page_beat(w, now_mono_ns);
 }
 
@@ -120,7 +119,7 @@ void page_beat(struct page_writer *w, uint64_t now_mono_ns)
 
 struct page_reader *page_open(int fd, enum proc_role owner, size_t body_bytes)
 {
-    size_t map_bytes = sizeof(struct page_shared) + body_bytes;
+    size_t map_bytes = sizeof(struct page_shared) + 2 * body_bytes;
     const struct page_shared *shared = shared_memory_open(fd, map_bytes);
     struct page_reader *r = NULL;
     if (shared == NULL)
@@ -149,41 +148,28 @@ uint32_t page_incarnation(const struct page_reader *r)
     return r->shared->incarnation;
 }
 
-static int read_body(const struct page_reader *r, void *ret_body, size_t len, int tries)
+int page_read(const struct page_reader *r, void *ret_body, size_t len)
 {
     const struct page_shared *s = r->shared;
     unsigned char *dst = ret_body;
-    /* Check `len` against the size of the mapping, because a faulty writer could change the shared body_bytes at any
-     * time. */
-    if (len % 8 != 0 || len > r->map_bytes - sizeof *s)
+    /* The size comes from the mapping, because a faulty writer could change the shared body_bytes at any time. */
+    const size_t body_bytes = (r->map_bytes - sizeof *s) / 2;
+    if (len % 8 != 0 || len > body_bytes)
         return OC_ERANGE;
-    for (int try = 0; try < tries; try++) {
-        uint64_t before = atomic_load_explicit(&s->sequence, memory_order_acquire);
-        if (before == 0)
+    for (int try = 0; try < PAGE_READ_TRIES; try++) {
+        const uint64_t before = atomic_load_explicit(&s->sequence, memory_order_acquire);
+        if (before < 2)
             return OC_ESTALE;
-        if (before % 2 == 0) {
-            for (size_t i = 0; i < len / 8; i++) {
-                uint64_t word = atomic_load_explicit(&s->body[i], memory_order_relaxed);
-                memcpy(dst + i * 8, &word, 8);
-            }
-            atomic_thread_fence(memory_order_acquire);
-            if (atomic_load_explicit(&s->sequence, memory_order_relaxed) == before)
-                return 0;
+        const _Atomic uint64_t *src = s->bodies + (before % 2) * (body_bytes / 8);
+        for (size_t i = 0; i < len / 8; i++) {
+            uint64_t word = atomic_load_explicit(&src[i], memory_order_relaxed);
+            memcpy(dst + i * 8, &word, 8);
         }
-        if (try >= PAGE_READ_SPINS)
-            (void)sched_yield();
+        atomic_thread_fence(memory_order_acquire);
+        if (atomic_load_explicit(&s->sequence, memory_order_relaxed) == before)
+            return 0;
     }
     return OC_ESTALE;
-}
-
-int page_read(const struct page_reader *r, void *ret_body, size_t len)
-{
-    return read_body(r, ret_body, len, PAGE_READ_TRIES);
-}
-
-int page_try_read(const struct page_reader *r, void *ret_body, size_t len)
-{
-    return read_body(r, ret_body, len, PAGE_READ_SPINS);
 }
 
 uint64_t page_age_ms(const struct page_reader *r, uint64_t now_mono_ns)

@@ -4,11 +4,11 @@
  * A page has one writer and any number of readers. Its memory file is sealed (shared_memory.h), so that readers cannot
  * modify the page and the writer cannot shrink it under them. A restarted process creates a new page.
  *
- * 1. A seqlock protects the body. The writer makes a sequence number odd, copies the body, and makes the number even. A
- *    reader copies the body, and accepts the copy only if the number was even and did not change. The writer therefore
- *    never waits, and no reader accepts a torn body.
- * 2. A reader retries only a bounded number of times. A writer that dies or is suspended in the middle of a write
- *    leaves the number odd, and the read fails with OC_ESTALE.
+ * 1. The page holds the body twice, and a sequence number tells readers which copy to read while the writer updates the
+ *    other. A reader accepts what it has read only if the number did not change. The writer therefore never waits, and
+ *    no reader accepts a torn body.
+ * 2. One copy is always whole. With a single copy, a writer that lost the CPU in the middle of a write would make its
+ *    process look dead to every reader until the writer ran again.
  * 3. The writer renews a heartbeat from its event loop. A frozen consensus process leaves a consistent page that still
  *    says "leader", so readers must also compare page_age_ms with a limit such as PAGE_STALE_MS.
  *
@@ -45,11 +45,8 @@ struct page_reader *page_open(int fd, enum proc_role owner, size_t body_bytes);
 void page_close(struct page_reader *r);
 uint32_t page_incarnation(const struct page_reader *r);
 /* Copies the first `len` bytes of the body, a multiple of 8. Returns 0, OC_ERANGE for an invalid `len`, or OC_ESTALE if
- * the writer has never published or is stuck in the middle of a write. */
+ * the writer has never published or writes without a pause. */
 int page_read(const struct page_reader *r, void *ret_body, size_t len);
-/* Works like page_read, but fails with OC_ESTALE instead of yielding the CPU to a writer that was preempted during a
- * write. */
-int page_try_read(const struct page_reader *r, void *ret_body, size_t len);
 /* Returns the time since the writer's last heartbeat, or UINT64_MAX before the first one. */
 uint64_t page_age_ms(const struct page_reader *r, uint64_t now_mono_ns);
 /* Copies the CPU, memory and file usage that the writer last published. All values are 0 if it has published none. */

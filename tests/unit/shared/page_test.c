@@ -108,9 +108,9 @@ static void a_reader_checks_what_it_gets(void **state)
 {
     struct page_writer *w = page_create(ROLE_HEALTHD, 1, 64);
     struct page_reader *r;
-    int before = count_open_fds(), unsealed = fd_make_memfd("test", HEADER_BYTES + 64);
-    int empty_header = fd_make_memfd("test", HEADER_BYTES + 64), truncated, forged;
-    unsigned char header[HEADER_BYTES], page[HEADER_BYTES + 64] = {0};
+    int before = count_open_fds(), unsealed = fd_make_memfd("test", HEADER_BYTES + 2 * 64);
+    int empty_header = fd_make_memfd("test", HEADER_BYTES + 2 * 64), truncated, forged;
+    unsigned char header[HEADER_BYTES], page[HEADER_BYTES + 2 * 64] = {0};
     (void)state;
     assert_non_null(w);
     assert_true(unsealed >= 0 && empty_header >= 0);
@@ -200,9 +200,9 @@ static void readers_never_see_a_mixture(void **state)
     page_free(race.w);
 }
 
-/* Whoever is killed while writing leaves a page that reads as stale, at once and for ever. The death
- * is brought about by a body that ends in the middle: reading it kills the writer. */
-static void death_within_a_write_reads_as_stale(void **state)
+/* A writer that dies in a write looks like one that has lost the CPU there. The body ends in the middle, so reading it
+ * kills the writer. */
+static void an_unfinished_write_leaves_the_previous_body(void **state)
 {
     size_t bytes = 8192;
     struct page_writer *w = page_create(ROLE_HEALTHD, 1, bytes);
@@ -231,8 +231,9 @@ static void death_within_a_write_reads_as_stale(void **state)
     assert_true(WIFSIGNALED(status));
     assert_int_equal(WTERMSIG(status), SIGSEGV);
 
-    assert_int_equal(page_read(r, back, bytes), OC_ESTALE);
-    assert_int_equal(page_read(r, back, 8), OC_ESTALE);
+    memset(back, 0, sizeof back);
+    assert_int_equal(page_read(r, back, bytes), 0);
+    assert_memory_equal(back, first, bytes);
     assert_int_equal(page_age_ms(r, 302 * MS), 301);
     page_close(r);
     page_free(w);
@@ -245,7 +246,7 @@ int main(void)
         cmocka_unit_test(only_the_creator_can_write),
         cmocka_unit_test(a_reader_checks_what_it_gets),
         cmocka_unit_test(readers_never_see_a_mixture),
-        cmocka_unit_test(death_within_a_write_reads_as_stale),
+        cmocka_unit_test(an_unfinished_write_leaves_the_previous_body),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
