@@ -443,7 +443,6 @@ static int check_runbook_base_url(const struct check *c)
     char *url = c->opts->runbook_base_url;
     if (*url == '\0')
         return 0;
-    url_lower_scheme(url);
     const bool is_web = strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
     if (!is_web || *url_find_server(url).host == '\0' || strpbrk(url, "@?# \t\r\n") != NULL)
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.runbook-base-url must be the http:// or https:// URL of the "

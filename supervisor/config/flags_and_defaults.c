@@ -188,7 +188,7 @@ const struct flag flag_table[] = {
      "Show a status page to browsers that open the JSON-RPC server's address.", FIELD(rpc_status_page)},
     {"rpc.runbook-base-url", FLAG_STRING, GROUP_RPC, NEED_NO, "URL", "",
      "URL of the folder in which you have published the manual's Markdown files. The status page then links each "
-     "finding to its runbook there.", FIELD(runbook_base_url)},
+     "finding to its runbook there.", FIELD_THAT(URL_KEY, runbook_base_url)},
     {"rpc.allowed-origins", FLAG_STRING, GROUP_RPC, NEED_NO, "ORIGIN,...", "",
      "Browser origins that may call the RPC (CORS), such as https://dashboard.example; * allows all.", TEXT},
     {"rpc.max-body-size", FLAG_UINT, GROUP_RPC, NEED_NO, "BYTES", "67108864",
