@@ -29,7 +29,8 @@ struct channels {
     struct node *node;
     struct chan_poll supervisor, rpcd;
     struct ring_view ring;
-    struct event_file *events_file; /* NULL until MSG_EVENT_RING has arrived. */
+    struct event_file *events_file;  /* NULL until MSG_EVENT_RING has arrived. */
+    struct event_file *history_file; /* NULL until MSG_HISTORY_RING has arrived. */
     bool ring_open;
     bool has_dropped_update; /* A message to the supervisor was dropped because the queue was full. */
 };
@@ -179,17 +180,16 @@ static int store_resumed(struct node *n)
     return 0;
 }
 
-/* Starts saving the supervisor's events to the event file, which lies beside the storage directory. The file needs no
- * lock of its own, because the lock on that directory already excludes other conductors. */
-static void start_event_file(struct channels *channels, int fd)
+/* Starts saving a ring of the supervisor's events to its file, which lies beside the storage directory. The file needs
+ * no lock of its own, because the lock on that directory already excludes other conductors. */
+static void start_event_file(const struct node *n, int fd, const char *suffix, struct event_file **file)
 {
-    struct node *n = channels->node;
-    char path[sizeof n->core.config.storage_dir + sizeof EVENT_FILE_SUFFIX];
-    if (!n->is_started || n->is_exiting || channels->events_file != NULL)
+    char path[sizeof n->core.config.storage_dir + sizeof HISTORY_FILE_SUFFIX];
+    if (!n->is_started || n->is_exiting || *file != NULL)
         return;
-    snprintf(path, sizeof path, "%s%s", n->core.config.storage_dir, EVENT_FILE_SUFFIX);
-    channels->events_file = event_file_start(fd, path);
-    if (channels->events_file == NULL)
+    snprintf(path, sizeof path, "%s%s", n->core.config.storage_dir, suffix);
+    *file = event_file_start(fd, path);
+    if (*file == NULL)
         LOG_WARN("Events are kept in memory only", LOG_S("file", path), LOG_E(-errno));
 }
 
@@ -226,7 +226,10 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         close_rpcd(channels);
         return 0;
     case MSG_EVENT_RING:
-        start_event_file(channels, msg->fd);
+        start_event_file(channels->node, msg->fd, EVENT_FILE_SUFFIX, &channels->events_file);
+        return 0;
+    case MSG_HISTORY_RING:
+        start_event_file(channels->node, msg->fd, HISTORY_FILE_SUFFIX, &channels->history_file);
         return 0;
     case MSG_PAGE: /* Consensus does not read the shared pages of other processes. */
         return 0;
@@ -286,6 +289,7 @@ void channels_free(struct channels *channels)
         return;
     close_rpcd(channels);
     chan_poll_close(&channels->supervisor);
+    event_file_stop(channels->history_file);
     event_file_stop(channels->events_file);
     free(channels);
 }

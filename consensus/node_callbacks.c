@@ -112,11 +112,15 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
     bool is_rewind = report_move_prepare(&n->core, e, &rewind);
     enum proposal_result result = state_apply(n->core.state, index, e);
     if (result == PROPOSAL_ORDERS_ONLY && is_live_entry(n, index))
-        orders_report_applied(&n->core, halt);
+        orders_report_applied(&n->core, index, halt);
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->core.state)))
         return result;
     const uint64_t now_ms = clock_mono_ms();
     core_note_head_changed(&n->core, now_ms);
+    if (!is_rewind && state_head_payload(n->core.state) != NULL && term != n->core.built_term) {
+        n->core.built_term = term;
+        n->core.built_first = state_head(n->core.state)->number;
+    }
     acknowledgements_note_head(&n->commits.acknowledgements, index, term);
     if (is_live_entry(n, index))
         advice_note_new_head(&n->rewind, before.number);

@@ -101,6 +101,8 @@ void publish_page(struct node *n)
     page.shadow = shadow_find_state(&n->core, &n->shadow, NULL);
     page.missing_blocks = shadow_count_missing_blocks(&n->core);
     page.head_changed_ms = n->core.head_changed_ms;
+    page.built_term = n->core.built_term;
+    page.built_first = n->core.built_first;
     page.burst_ms = n->core.head_changed_ms - n->core.burst_began_ms;
     page.commit_index = view.commit_index;
     page.applied_index = view.applied_index;
@@ -191,6 +193,7 @@ void publish_leadership(struct node *n)
                                                                                        : n->other_cluster,
         .is_contested = n->is_contested,
         .is_unstarted = n->core.config.listed.count > 0 && !core_has_blocks(&n->core),
+        .has_built = view.leader_ready && n->core.built_term == view.term,
         .has_blocks = core_has_blocks(&n->core),
         .halt_drain = orders_for_member(state_orders(n->core.state), n->core.raft_id, n->core.config.common.server_id),
         .head_valid = head != NULL};

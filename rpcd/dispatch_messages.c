@@ -86,7 +86,9 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         map_page(app, msg);
         return 0;
     case MSG_EVENT_RING:
-        return status_set_events(&app->status, msg->fd);
+        return status_map_events(&app->status.events, msg->fd);
+    case MSG_HISTORY_RING:
+        return status_map_events(&app->status.history, msg->fd);
     case MSG_LISTENER:
         return http_servers_add_listener(app, msg);
     case MSG_ADMIN_RESULT:

@@ -10,6 +10,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -24,7 +26,8 @@ struct repeat_counter {
 };
 
 struct recorder {
-    struct event_ring *ring;
+    struct event_ring *ring, *history;
+    bool has_history; /* The history has at least one record. */
     const char *previous_run;
     struct repeat_counter table[REPEAT_COUNTERS];
 };
@@ -48,6 +51,7 @@ static int read_file(const char *path, unsigned char *image)
     return rc;
 }
 
+#define FIRST_START_TEXT "first start"
 #define UNCLEAN_TEXT "the previous run did not shut down cleanly"
 
 static const char *describe_previous_run(const struct event_ring *ring)
@@ -59,7 +63,7 @@ static const char *describe_previous_run(const struct event_ring *ring)
         return text;
     uint64_t newest = event_reader_newest(reader);
     if (newest == 0)
-        text = "first start";
+        text = FIRST_START_TEXT;
     /* Search the whole previous run for its RECORDED_ENDED event, which need not be the last one: consensus, which
      * stops last, and conductorctl may add events after it. */
     for (; event_reader_get(reader, newest, &r) == 0 && r.kind != RECORDED_STARTED; newest--)
@@ -69,28 +73,34 @@ static const char *describe_previous_run(const struct event_ring *ring)
     return text;
 }
 
-static void load(struct recorder *rec, const char *path)
+/* Returns whether the file has any event. */
+static bool load(struct event_ring *ring, const char *storage_dir, const char *suffix)
 {
+    char path[PATH_MAX];
     unsigned char *image = malloc(EVENT_FILE_BYTES);
+    snprintf(path, sizeof path, "%s%s", storage_dir, suffix);
     int rc = image != NULL ? read_file(path, image) : -ENOMEM;
     if (rc == 0)
-        rc = event_ring_load(rec->ring, image, EVENT_FILE_BYTES);
+        rc = event_ring_load(ring, image, EVENT_FILE_BYTES);
     free(image);
     if (rc < 0 && rc != -ENOENT)
         LOG_WARN("Cannot read the events of earlier runs: starting without them", LOG_S("file", path), LOG_E(rc));
+    return rc > 0;
 }
 
-struct recorder *recorder_new(const char *path)
+struct recorder *recorder_new(const char *storage_dir)
 {
     struct recorder *rec = calloc(1, sizeof *rec);
     if (rec == NULL)
         return NULL;
     rec->ring = event_ring_new();
-    if (rec->ring == NULL) {
-        free(rec);
+    rec->history = event_ring_new();
+    if (rec->ring == NULL || rec->history == NULL) {
+        recorder_free(rec);
         return NULL;
     }
-    load(rec, path);
+    (void)load(rec->ring, storage_dir, EVENT_FILE_SUFFIX);
+    rec->has_history = load(rec->history, storage_dir, HISTORY_FILE_SUFFIX);
     rec->previous_run = describe_previous_run(rec->ring);
     return rec;
 }
@@ -100,12 +110,18 @@ void recorder_free(struct recorder *rec)
     if (rec == NULL)
         return;
     event_ring_free(rec->ring);
+    event_ring_free(rec->history);
     free(rec);
 }
 
 int recorder_fd(const struct recorder *rec)
 {
     return event_ring_fd(rec->ring);
+}
+
+int recorder_history_fd(const struct recorder *rec)
+{
+    return event_ring_fd(rec->history);
 }
 
 bool recorder_follows_unclean_end(const struct recorder *rec)
@@ -128,6 +144,9 @@ static uint64_t key_of(const struct event_record *r)
     /* A series of short stalls must not hide a long one, so only stalls of a similar length count as repeats. */
     if (r->kind == RECORDED_STALL)
         what += (uint32_t)__builtin_clzll(r->duration_us | 1);
+    /* Holes differ only in their blocks. Without this, a ninth hole soon after eight others would be left out. */
+    if (r->kind == RECORDED_HOLE || r->kind == RECORDED_HOLE_END)
+        what = crc32c(what, &r->count, sizeof r->count);
     uint32_t why = crc32c(what, r->text, strnlen(r->text, sizeof r->text));
     return ((uint64_t)what << 32 | why) | 1;
 }
@@ -159,11 +178,31 @@ static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_rec
     return s->count <= RECORDER_REPEATS_MAX || is_power_of_two;
 }
 
+/* The history is never thinned out, because a verdict must not rest on a sample. */
+static void put_in_history(struct recorder *rec, struct event_record r)
+{
+    const bool is_beginning = r.kind == RECORDED_STARTED && !rec->has_history;
+    if (!is_beginning && !event_belongs_in_history(&r))
+        return;
+    if (is_beginning)
+        r.code = strcmp(rec->previous_run, FIRST_START_TEXT) == 0;
+    if (r.repeats == 0)
+        r.repeats = 1;
+    (void)event_ring_put(rec->history, &r);
+    rec->has_history = true;
+}
+
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)
 {
-    if (rec == NULL || !count_repeat(rec, now_ns, r))
+    if (rec == NULL)
         return;
     r->mono_ns = now_ns;
-    r->wall_ms = clock_wall_ms();
-    (void)event_ring_put(rec->ring, r);
+    const uint64_t wall_ms = clock_wall_ms();
+    if (r->wall_ms == 0)
+        r->wall_ms = wall_ms;
+    put_in_history(rec, *r);
+    r->wall_ms = wall_ms;
+    const bool is_for_history_only = r->kind == RECORDED_STALL && strcmp(r->subject, "repeated") == 0;
+    if (!is_for_history_only && count_repeat(rec, now_ns, r))
+        (void)event_ring_put(rec->ring, r);
 }

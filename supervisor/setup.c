@@ -5,7 +5,6 @@
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
-#include "shared/events/event_ring.h"
 #include "supervisor/check/check_kernel.h"
 #include "supervisor/open_port.h"
 #include "supervisor/process/orphans.h"
@@ -92,8 +91,8 @@ static int open_admin_socket(struct runtime *rt, char *const envp[], char *error
 
 static void open_recorder(struct runtime *rt, uint64_t now_ns)
 {
-    char path[sizeof rt->opts->storage_dir + SERVER_ID_SIZE + sizeof EVENT_FILE_SUFFIX];
-    snprintf(path, sizeof path, "%s/%s%s", rt->opts->storage_dir, rt->opts->server_id, EVENT_FILE_SUFFIX);
+    char path[sizeof rt->opts->storage_dir + SERVER_ID_SIZE];
+    snprintf(path, sizeof path, "%s/%s", rt->opts->storage_dir, rt->opts->server_id);
     rt->recorder = recorder_new(path);
     if (rt->recorder == NULL) {
         LOG_WARN("Events are not recorded", LOG_E(-errno));
@@ -123,6 +122,7 @@ static void fill_broker(struct runtime *rt)
     rt->broker.relay = &rt->channels[CHILD_RELAY];
     rt->broker.page_fd = page_fd(rt->page);
     rt->broker.events_fd = rt->recorder != NULL ? recorder_fd(rt->recorder) : -1;
+    rt->broker.history_fd = rt->recorder != NULL ? recorder_history_fd(rt->recorder) : -1;
     rt->broker.admin_fd = rt->admin.fd;
 }
 

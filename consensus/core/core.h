@@ -49,6 +49,7 @@ struct core {
     struct block_id startup_head;
     struct chain_id startup_chain;
     uint64_t head_changed_ms;           /* When the consensus head last changed, or the time of startup. */
+    uint64_t built_term, built_first;   /* See struct page_consensus. */
     uint64_t burst_began_ms;            /* When the latest burst of closely spaced consensus head changes began. */
     bool has_logged_block;              /* The log has contained a block, applied or not. */
     bool was_member_before_first_block; /* At some time since startup, this server was in the cluster and had no block.

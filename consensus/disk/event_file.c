@@ -213,19 +213,19 @@ void event_file_stop(struct event_file *f)
     LOG_WARN("The last events could not be written in time", LOG_S("file", f->path));
 }
 
-/* Appends an event to the event file of a stopped conductor: loads the file into a temporary ring buffer, adds the
+/* Appends an event to a file of a stopped conductor: loads the file into a temporary ring buffer, adds the
  * record, and lets a short-lived thread write the ring back. */
-void event_file_append(const char *storage_dir, struct event_record *r)
+static void append(const char *storage_dir, const char *suffix, struct event_record *r)
 {
     struct event_ring *ring = event_ring_new();
-    char path[CONFIG_PATH_SIZE + sizeof EVENT_FILE_SUFFIX];
+    char path[CONFIG_PATH_SIZE + sizeof HISTORY_FILE_SUFFIX];
     size_t dir_len = strlen(storage_dir);
     uint8_t *image = malloc(EVENT_FILE_BYTES);
     while (dir_len > 1 && storage_dir[dir_len - 1] == '/')
         dir_len--;
     if (ring == NULL || image == NULL)
         goto out;
-    snprintf(path, sizeof path, "%.*s%s", (int)dir_len, storage_dir, EVENT_FILE_SUFFIX);
+    snprintf(path, sizeof path, "%.*s%s", (int)dir_len, storage_dir, suffix);
     if (disk_file_read(AT_FDCWD, path, image, EVENT_FILE_BYTES) == 0)
         (void)event_ring_load(ring, image, EVENT_FILE_BYTES);
     r->mono_ns = clock_mono_ns();
@@ -236,4 +236,11 @@ void event_file_append(const char *storage_dir, struct event_record *r)
 out:
     free(image);
     event_ring_free(ring);
+}
+
+void event_file_append(const char *storage_dir, struct event_record *r)
+{
+    append(storage_dir, EVENT_FILE_SUFFIX, r);
+    if (event_belongs_in_history(r))
+        append(storage_dir, HISTORY_FILE_SUFFIX, r);
 }

@@ -102,7 +102,7 @@ static void record_event(const struct force *f)
     memset(&r, 0, sizeof r);
     r.kind = RECORDED_OPERATOR;
     r.term = f->log.last_term;
-    snprintf(r.subject, sizeof r.subject, "force a new cluster of this server alone");
+    snprintf(r.subject, sizeof r.subject, EVENT_FORCE_NEW_CLUSTER);
     snprintf(r.text, sizeof r.text, "(the previous cluster had %u members)", f->members.count);
     event_file_append(f->dir, &r);
 }

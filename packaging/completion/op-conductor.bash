@@ -6,12 +6,12 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members events timeline report settings payload flashblocks doctor node discarded help reload wait-ready pause unpause drain undrain stop transfer restart backup bootstrap add-voter add-nonvoter demote remove bench-disk migrate shadow token pki invite rollout halt resume override adopt-head accept-loss restore force-new-cluster call'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members history timeline events report settings payload flashblocks doctor node discarded help reload wait-ready pause unpause drain undrain stop transfer restart backup bootstrap add-voter add-nonvoter demote remove bench-disk migrate shadow token pki invite rollout halt resume override adopt-head accept-loss restore force-new-cluster call'
     case $prev in
         --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
         node) COMPREPLY=($(compgen -W 'logs restart start stop' -- "$cur")); return ;;
-        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help invite leader members migrate node options override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
+        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help history invite leader members migrate node options override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
         shadow) COMPREPLY=($(compgen -W 'hand-back take-over' -- "$cur")); return ;;
         token) COMPREPLY=($(compgen -W 'batcher node operate read' -- "$cur")); return ;;
         pki) COMPREPLY=($(compgen -W 'init issue' -- "$cur")); return ;;
@@ -38,6 +38,7 @@ _conductorctl() {
             flashblocks) words='--follow' ;;
             force-new-cluster) words='--dry-run' ;;
             halt) words='--timeout --reason' ;;
+            history) words='--since' ;;
             leader) words='--node' ;;
             members) words='--node' ;;
             migrate) words='--node --timeout --abort --node-rpc' ;;

@@ -1,5 +1,6 @@
 #include "rpcd/access/caller.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -31,4 +32,12 @@ void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE]
     for (size_t i = 0; i < len; i++)
         ret[i] = who[i] >= ' ' && who[i] <= '~' ? who[i] : '_';
     snprintf(ret + len, WHO_SIZE - len, "%s%.*s", VIA, (int)name_len, member);
+}
+
+void caller_copy_command(const char *claim, char ret[COMMAND_SIZE])
+{
+    const size_t len = claim != NULL ? strnlen(claim, COMMAND_SIZE - 1) : 0;
+    for (size_t i = 0; i < len; i++)
+        ret[i] = isalnum((unsigned char)claim[i]) || claim[i] == '-' || claim[i] == ' ' ? claim[i] : '_';
+    ret[len] = '\0';
 }

@@ -26,6 +26,7 @@ struct caller {
 
 #define CALLER_CLAIM_HEADER "x-conductor-user"
 #define CALLER_CLAIM_MAX_BYTES 32
+#define CALLER_COMMAND_HEADER "x-conductor-command"
 
 /* Describes a caller for the event history, as "uid 0" or "alice (uid 0)". `origin` is what rpcd has verified about the
  * caller. `claim` is the user name that the client sent, or NULL. The claim is not verified, so spaces, parentheses and
@@ -35,5 +36,8 @@ void caller_describe(const char *claim, const char *origin, char ret[WHO_SIZE]);
  * unprintable characters are replaced. If the result is too long, `who` is truncated and the member's name is
  * preserved. */
 void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE]);
+/* Copies the command that the caller claims to have typed, which may be NULL. Only letters, digits, hyphens and spaces
+ * are kept, so that the claim cannot imitate another part of an event. */
+void caller_copy_command(const char *claim, char ret[COMMAND_SIZE]);
 
 #endif

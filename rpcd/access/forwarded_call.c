@@ -39,10 +39,13 @@ int forwarded_call_encode(const struct forwarded_call *p, const struct call_keys
     char name[SERVER_ID_SIZE];
     const size_t to_len = json_string_encode(name_for_json(p->to, name), to, sizeof to);
     const size_t who_len = json_string_encode(p->who, who, sizeof who);
-    const int n =
-        snprintf((char *)ret + FORWARDED_CALL_SIGNATURES_BYTES, TEXT_MAX_BYTES,
-                 "{\"to\":%.*s,\"access\":%u,\"by\":%.*s,\"time_ms\":%" PRIu64 ",\"number\":%" PRIu64 ",\"call\":%.*s}",
-                 (int)to_len, to, p->access, (int)who_len, who, p->wall_ms, p->nonce, (int)p->call.len, p->call.at);
+    char command[COMMAND_SIZE];
+    caller_copy_command(p->command, command); /* The copy needs no escapes. */
+    const int n = snprintf((char *)ret + FORWARDED_CALL_SIGNATURES_BYTES, TEXT_MAX_BYTES,
+                           "{\"to\":%.*s,\"access\":%u,\"by\":%.*s,\"command\":\"%s\",\"time_ms\":%" PRIu64
+                           ",\"number\":%" PRIu64 ",\"call\":%.*s}",
+                           (int)to_len, to, p->access, (int)who_len, who, command, p->wall_ms, p->nonce,
+                           (int)p->call.len, p->call.at);
     if (n < 0 || (size_t)n >= TEXT_MAX_BYTES)
         return OC_ERANGE;
     const size_t len = FORWARDED_CALL_SIGNATURES_BYTES + (size_t)n;
@@ -81,6 +84,8 @@ static bool parse(struct json_cursor text, struct forwarded_call *ret)
             rc = json_string_decode(walk.value, ret->to, sizeof ret->to);
         else if (json_span_is(walk.name, "by"))
             rc = json_string_decode(walk.value, ret->who, sizeof ret->who);
+        else if (json_span_is(walk.name, "command"))
+            rc = json_string_decode(walk.value, ret->command, sizeof ret->command);
         else if (json_span_is(walk.name, "access"))
             rc = json_u64_decode(walk.value, &access);
         else if (json_span_is(walk.name, "time_ms"))

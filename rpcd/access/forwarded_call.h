@@ -5,7 +5,9 @@
  * call with keys derived from the JWT secrets, so a member that lacks the secret cannot command one that has it. The
  * layout, with byte offsets, is:
  *
- *   0 signature | 32 signature | 64 {"to":NAME,"access":BITS,"by":WHO,"time_ms":N,"number":N,"call":JSON-RPC REQUEST}
+ *   0 signature | 32 signature | 64 JSON text
+ *
+ *   {"to":NAME,"access":BITS,"by":WHO,"command":TYPED,"time_ms":N,"number":N,"call":JSON-RPC REQUEST}
  *
  * Each signature is the HMAC-SHA256 of the JSON text, or all zero if it is unused. There are two because two secrets
  * are valid during a rotation, and one match is enough. Unknown JSON keys are ignored, so later releases can add some.
@@ -28,6 +30,7 @@ struct forwarded_call {
     char to[SERVER_ID_SIZE];
     unsigned access; /* The caller's permissions, as bits of enum access. */
     char who[WHO_SIZE];
+    char command[COMMAND_SIZE]; /* See caller_copy_command(). */
     uint64_t wall_ms;
     uint64_t nonce;        /* Distinguishes otherwise identical calls. Its JSON key is "number". */
     struct json_span call; /* The JSON-RPC request. The text is borrowed. */

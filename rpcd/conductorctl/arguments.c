@@ -2,12 +2,15 @@
 
 #include "rpcd/conductorctl/command_lookup.h"
 #include "rpcd/conductorctl/event_position.h"
+#include "rpcd/conductorctl/since.h"
+#include "shared/base/clock.h"
 #include "shared/base/redact.h"
 #include "shared/base/typing_mistakes.h"
 #include "shared/base/url.h"
 #include "shared/proto/proto.h"
 
 #include <curl/curl.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -214,11 +217,27 @@ static bool is_worker(const char *name)
     return false;
 }
 
+/* Returns what is wrong with --since, or NULL. A bare number is a sequence number, which history does not have. */
+static const char *read_since(const struct command *c, struct ctl_request *req)
+{
+    if (req->since == NULL)
+        return NULL;
+    req->has_since_time = c->run == ctl_history || !since_is_sequence(req->since);
+    if (req->has_since_time)
+        return since_parse(req->since, clock_wall_ms(), &req->since_ms);
+    errno = 0;
+    (void)strtoull(req->since, NULL, 10);
+    return errno == ERANGE ? "needs a number of at most 64 bits" : NULL;
+}
+
 int arguments_check(const struct command *c, struct ctl_request *req)
 {
     /* The conductor itself refuses a limit above its maximum, and scripts have always got the exit code 1 for that. */
     if (req->limit != NULL && strtoull(req->limit, NULL, 10) == 0)
         return refuse(req, "--limit needs a number from 1 to " EVENT_PAGE_LIMIT);
+    const char *problem = read_since(c, req);
+    if (problem != NULL)
+        return refuse(req, "--since %s", problem);
     for (unsigned i = 0; i < req->word_count; i++) {
         char label[CTL_LABEL_SIZE];
         find_label(c->args, i, label);

@@ -115,7 +115,8 @@ static void begin(struct pending_call *t)
         .body = body,
         .body_len = strlen(body),
         .timeout_ms = (uint64_t)c->timeout_ms,
-        .headers = {user, authorize(c, t->secret, authorization, sizeof authorization) ? authorization : NULL},
+        .headers = {user, ctl_command_header(),
+                    authorize(c, t->secret, authorization, sizeof authorization) ? authorization : NULL},
     };
     (void)outbound_start(t->client, &request, on_reply, t, NULL);
 }

@@ -203,9 +203,8 @@ static int parse_help(char *const *words, unsigned count, struct ctl_request *re
 
 static bool is_valid_value(const struct ctl_option *o, const char *value)
 {
-    /* A longer time only means "forever", but rpcd would reject such a sequence number. */
     if (!o->is_text)
-        return is_number(value) && (o->field != offsetof(struct ctl_request, since) || fits_64_bits(value));
+        return is_number(value);
     /* Only --reason may be empty, so that a script with an unset reason can still halt the chain. */
     return *value != '\0' || o->field == offsetof(struct ctl_request, reason);
 }

@@ -22,16 +22,24 @@ const struct command command_table[] = {
      .description = "Lists the name and consensus address of every member, whether it is a voter or a non-voter (shown "
                     "as `standby`), and the membership version, which increases with each membership change.",
      .examples = "conductorctl members", .manual = "everyday.md#add-or-remove-a-member"},
-    {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, .summary = "show the event history of this node",
+    {"history", "", 0, 0, 0, METHOD_HISTORY, ctl_history,
+     .summary = "show failovers, stalls and lost blocks, with a verdict",
+     .description = "Prints a line for each change of sequencer, stall, hole, rewind and halt of the last 24 hours, or "
+                    "since the time in `--since`. It ends with a verdict, and names each member whose records are "
+                    "missing. The exit code is 0 whatever the verdict.",
+     .examples = "conductorctl history --since 12h\n"
+                 "conductorctl history --since 7d --json",
+     .manual = "history.md"},
+    {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_timeline, .summary = "show the events of all members, sorted by time",
+     .description = "Merges the events of all reachable members by time, and shows who typed each command. The order "
+                    "depends on the machines' clocks, so the command warns about clock skew.",
+     .examples = "conductorctl timeline --since 30m", .manual = "history.md#see-the-details"},
+    {"events", "", 0, 0, 0, METHOD_EVENTS, ctl_events, .summary = "show the events of this node",
      .description = "Shows elections, sequencer starts and stops, process restarts and operator commands, each with "
                     "its time and cause. A node keeps its last 1024 events across restarts.",
      .examples = "conductorctl events --limit 20\n"
                  "conductorctl events --follow",
-     .manual = "everyday.md#check-cluster-health"},
-    {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_timeline, .summary = "show the merged event history of all members",
-     .description = "Merges the events of all reachable members by time, and shows who issued each operator command. "
-                    "The order depends on the machines' clocks, so the command warns about clock skew.",
-     .examples = "conductorctl timeline --limit 500", .manual = "everyday.md#investigate-an-incident"},
+     .manual = "history.md#see-the-details"},
     {"report", "[FILE]", 0, 1, COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_report,
      .summary = "write a diagnostic bundle for a bug report",
      .description = "Writes the status, events, settings and `doctor` findings of every member to one JSON file. FILE "

@@ -75,6 +75,7 @@ int main(int argc, char **argv)
         req.version = OC_VERSION;
         ctl_warn_of_bad_line();
         ctl_set_ca_file(req.ca);
+        ctl_set_command(&req);
         code = run(&req);
         if (code == CTL_UNREACHABLE && !req.is_reached)
             ctl_hint_unreachable(&req);

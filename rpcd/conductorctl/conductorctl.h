@@ -66,9 +66,11 @@ struct ctl_request {
     ctl_run_fn run;                      /* The command's implementation, or NULL for one call of `method`. */
     char *params;                        /* The params of `method`, as an allocated JSON array. */
     const char *dir;                     /* The directory of --dir, or NULL. */
-    /* The value of --limit. This and the next six fields are digit strings, or NULL if the option is absent. */
+    const char *since;                   /* The value of --since, or NULL. */
+    bool has_since_time;                 /* That value is a time, and not a sequence number. */
+    uint64_t since_ms;                   /* That time, in Unix milliseconds. */
+    /* The value of --limit. This and the next five fields are digit strings, or NULL if the option is absent. */
     const char *limit;
-    const char *since;
     const char *lines;
     const char *timeout;           /* --timeout, in seconds. */
     const char *grace;             /* --grace, in seconds. */
@@ -147,6 +149,10 @@ void ctl_hint_secret(FILE *err);
 
 /* Writes the X-Conductor-User header, from which the conductor's event history gets the operator's name. */
 void ctl_format_user_header(char *ret, size_t size);
+/* Remembers the command that was typed, without its arguments, which may be secret. */
+void ctl_set_command(const struct ctl_request *req);
+/* Returns the X-Conductor-Command header, from which the conductor's events get that command, or NULL. */
+const char *ctl_command_header(void);
 /* Sets the CA file of --ca for later TLS calls. NULL selects the default CAs. */
 void ctl_set_ca_file(const char *ca);
 /* Loads the trusted CAs. Call this before any call over TLS. Returns NULL, or a sentence that describes a problem. */
@@ -183,6 +189,7 @@ const char *ctl_check_ancestry(const struct ctl_request *req, const struct condu
 
 /* These functions implement the commands that are more than a single RPC call. Each returns an exit code. */
 int ctl_events(const struct ctl_request *req);
+int ctl_history(const struct ctl_request *req);
 int ctl_timeline(const struct ctl_request *req);
 int ctl_report(const struct ctl_request *req);
 int ctl_halt(const struct ctl_request *req);
@@ -227,6 +234,10 @@ int ctl_flush(void);
 /* Prints one line of compact JSON, or "out of memory" if `value` is NULL. */
 void ctl_print_json_line(const cJSON *value);
 void ctl_print_json_text(const char *json);
+/* Says on stderr if `result`, an answer of conductor_events, lacks events of the period of --since. */
+void ctl_warn_of_lost_events(const struct ctl_request *req, const char *node, const cJSON *result);
+/* Says on stderr that only the last `limit` events were shown. */
+void ctl_hint_earlier_events(const struct ctl_request *req, uint64_t limit);
 void ctl_print_event(FILE *out, const cJSON *event);
 /* Prints an event together with its "node" field, which gets a column of `width` characters. */
 void ctl_print_member_event(FILE *out, const cJSON *event, int width);

@@ -1,4 +1,4 @@
-/* The user name that conductorctl sends with its calls, and the CAs that it trusts for HTTPS. */
+/* The user name and the command that conductorctl sends with its calls, and the CAs that it trusts for HTTPS. */
 #include "rpcd/conductorctl/conductorctl.h"
 #include "shared/curl/authorities.h"
 
@@ -27,6 +27,19 @@ void ctl_format_user_header(char *ret, size_t size)
     for (char *at = ret; *at != '\0'; at++)
         if (*at < ' ' || *at > '~')
             *at = '?';
+}
+
+static char command_header[96];
+
+void ctl_set_command(const struct ctl_request *req)
+{
+    snprintf(command_header, sizeof command_header, "X-Conductor-Command: %s%s%s%s", req->command,
+             req->is_all ? " --all" : "", req->is_rolling ? " --rolling" : "", req->is_forced ? " --force" : "");
+}
+
+const char *ctl_command_header(void)
+{
+    return command_header[0] != '\0' ? command_header : NULL;
 }
 
 static const char *named_ca;

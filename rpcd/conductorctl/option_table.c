@@ -34,8 +34,9 @@ const struct ctl_option option_table[] = {
     {"--verbose", NULL, NULL, false, FIELD(is_verbose), "doctor",
      "show every check and fix, as a pipe always gets them"},
     {"--watch", NULL, NULL, false, FIELD(is_watch), "status", "show a live full-screen view until you press q"},
-    {"--since", NULL, "N", false, FIELD(since), "events, timeline",
-     "show the events of this node after sequence number N"},
+    {"--since", NULL, "TIME", true, FIELD(since), "history, timeline, events",
+     "begin at an age such as 12h, or a date such as '2027-01-05 14:30'; for timeline and events, a bare number is "
+     "the sequence number of an event of this node"},
     {"--limit", NULL, "N", false, FIELD(limit), "events, timeline",
      "show N events, at most 1000 (default: the last 100)"},
     {"-n", NULL, "LINES", false, FIELD(lines), "node logs", "number of lines to show (default: 100)"},

@@ -43,6 +43,7 @@ static void report_request(const struct rpc_call *call, int rc, const char *text
     memset(&note, 0, sizeof note);
     note.rc = rc;
     memcpy(note.who, call->who, sizeof note.who);
+    memcpy(note.command, call->command, sizeof note.command);
     snprintf(note.request, sizeof note.request, "%s", call->msg.method->name);
     snprintf(note.params, sizeof note.params, "%.*s",
              call->msg.params.len < sizeof note.params ? (int)call->msg.params.len : (int)sizeof note.params - 1,

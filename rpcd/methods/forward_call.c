@@ -175,6 +175,7 @@ static void forward(struct forwarding *p)
     }
     memcpy(forwarded.to, p->member, sizeof forwarded.to);
     memcpy(forwarded.who, p->call->who, sizeof forwarded.who);
+    memcpy(forwarded.command, p->call->command, sizeof forwarded.command);
     memcpy(msg.member, p->member, sizeof msg.member);
     const int len = forwarded_call_encode(&forwarded, &caller->keys, msg.request);
     if (len < 0) {
@@ -247,7 +248,7 @@ void run_on_member(struct rpc_call *call)
         refuse(p, JSONRPC_SERVER, REASON_OTHER, "out of memory");
     else if (strcmp(member, call->app->config.common.server_id) == 0)
         rpc_serve_forwarded(&call->app->rpc, (struct json_span){p->request.at, p->request.len},
-                            rpc_call_caller(call)->access, call->who, handle_answer, p);
+                            rpc_call_caller(call)->access, call->who, call->command, handle_answer, p);
     else
         forward(p);
 }

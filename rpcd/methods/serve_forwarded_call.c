@@ -82,7 +82,7 @@ static void serve(void *ctx)
         return;
     }
     caller_describe_via(p.who, s->msg.member, who);
-    rpc_serve_forwarded(&app->rpc, p.call, p.access, who, on_done, s);
+    rpc_serve_forwarded(&app->rpc, p.call, p.access, who, p.command, on_done, s);
 }
 
 int serve_forwarded_call(struct rpcd *app, const struct chan_msg *msg)

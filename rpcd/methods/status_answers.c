@@ -88,7 +88,8 @@ void answer_events(struct rpc_call *call)
         rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 1: want a limit from 1 to %d", EVENTS_MAX);
         return;
     }
-    events_put_json(s->events, s->config->server_id, has_since ? &since : NULL, limit, &json);
+    const struct event_reader *ring = call->msg.method->id == METHOD_HISTORY ? s->history : s->events;
+    events_put_json(ring, s->config->server_id, has_since ? &since : NULL, limit, &json);
     rpc_reply_text(call, &json);
 }
 

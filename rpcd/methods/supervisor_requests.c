@@ -51,6 +51,7 @@ void ask_supervisor(struct rpc_call *call)
     memset(&admin, 0, sizeof admin);
     admin.verb = (uint32_t)row->verb;
     memcpy(admin.who, call->who, sizeof admin.who);
+    memcpy(admin.command, call->command, sizeof admin.command);
     /* Some clients call conductor_overrideLeader without parameters to turn the override on. */
     admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
     if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !read_member_argument(call, 0, admin.id))

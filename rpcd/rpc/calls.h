@@ -25,6 +25,7 @@ struct rpc_call {
     /* Who made the call, as text for the event history. It is empty if the call cannot cause an event, unless another
      * member forwarded the call. */
     char who[WHO_SIZE];
+    char command[COMMAND_SIZE]; /* What that caller has typed, if it is conductorctl. */
 };
 typedef void (*rpc_handler_fn)(struct rpc_call *call);
 
@@ -50,6 +51,9 @@ struct rpc_service {
 /* Serves a JSON-RPC request from an authenticated caller. It must be called from work that the client queue
  * (client_queue.h) runs. */
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
+/* Serves `calls` as if they were the body of the request, and frees them. */
+void rpc_serve_text(const struct rpc_service *service, struct http_request *req, const struct caller *caller,
+                    struct text *calls);
 /* Parses the whole request that `call` belongs to, and serves it without the fast path for commits. */
 void rpc_serve_with_full_parse(struct rpc_call *call);
 /* Receives the JSON-RPC response to a forwarded call, and must free it. `answer` is NULL if memory ran out or the call
@@ -58,7 +62,7 @@ typedef void (*rpc_done_fn)(void *ctx, char *answer, size_t len);
 /* Serves a call that was forwarded to this member with conductor_onMember, with the permissions `access`. `text` must
  * be well-formed JSON, and must stay valid until `done` is called. */
 void rpc_serve_forwarded(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,
-                         rpc_done_fn done, void *ctx);
+                         const char *command, rpc_done_fn done, void *ctx);
 /* Returns whether conductor_onMember may run the method. If not, sets ret_error. */
 bool rpc_is_forwardable(const struct method *m, struct jsonrpc_error *ret_error);
 /* Returns whether the permissions `access` allow the method. If not, counts the refusal and sets ret_error. */

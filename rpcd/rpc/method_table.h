@@ -27,6 +27,7 @@ enum method_kind {
     X(CLUSTER_MEMBERSHIP, "conductor_clusterMembership", "", KIND_OWN, READ, answer_membership)                        \
     X(STATUS, "conductor_status", "", KIND_OWN, READ, answer_status)                                                   \
     X(EVENTS, "conductor_events", "?uu", KIND_OWN, READ, answer_events)                                                \
+    X(HISTORY, "conductor_history", "?uu", KIND_OWN, READ, answer_events)                                              \
     X(NODE_LOGS, "conductor_nodeLogs", "?uu", KIND_OWN, READ, answer_node_logs)                                        \
     X(HEALTH_STATUS, "health_status", "", KIND_OWN, READ, answer_version)                                              \
     X(RPC_MODULES, "rpc_modules", "", KIND_OWN, READ, answer_modules)                                                  \

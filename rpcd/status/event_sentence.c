@@ -1,5 +1,6 @@
 #include "rpcd/status/event_sentence.h"
 
+#include "rpcd/status_reader/phrase.h"
 #include "shared/base/err.h"
 #include "shared/proto/health_text.h"
 #include "shared/proto/ready_reason.h"
@@ -57,13 +58,18 @@ static void describe_sequencer_start(const struct event_record *r, char *ret, si
 
 static void describe_request(const struct event_record *r, char *ret, size_t size)
 {
-    char by[WHO_SIZE];
+    char by[WHO_SIZE], command[COMMAND_SIZE];
     event_get_by(r, by);
+    event_get_command(r, command);
+    /* The request "resume" only ends a pause, whereas the command of that name also ends a halt. */
+    const char *request = strcmp(r->subject, "resume") == 0 ? "end the pause" : r->subject;
     if (r->code != 0)
-        snprintf(ret, size, "operator request%s%s%s%s %s%s%s", AFTER(" ", r->subject), AFTER(" by ", by),
+        snprintf(ret, size, "operator request%s%s%s%s %s%s%s", AFTER(" ", request), AFTER(" by ", by),
                  r->code == OC_EDEADLINE ? "did not finish" : "was refused", COLON(r->text));
     else
-        snprintf(ret, size, "operator request: %s%s%s%s%s", r->subject, AFTER(" ", r->text), AFTER(", by ", by));
+        snprintf(ret, size, "operator request: %s%s%s%s%s", request, AFTER(" ", r->text), AFTER(", by ", by));
+    if (command[0] != '\0')
+        phrase_add(ret, size, " (typed: conductorctl %s)", command);
 }
 
 static void describe_evidence(const struct event_record *r, char *ret, size_t size)
@@ -129,6 +135,10 @@ static void describe_head(const struct event_record *r, char *ret, size_t size)
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
         if (strcmp(r->subject, known[i].subject) == 0)
             snprintf(ret, size, "%s %" PRIu64 " (%s)", known[i].sentence, r->head.number, r->text);
+    if (r->last_number != 0) {
+        phrase_add(ret, size, ". Discarded: ");
+        phrase_add_blocks(ret, size, r->count, r->last_number);
+    }
     if (event_has_evidence(r))
         append_evidence(r, ret, size);
 }
@@ -159,20 +169,38 @@ static void describe_order(const struct event_record *r, char *ret, size_t size)
 
 static void describe_stall(const struct event_record *r, char *ret, size_t size)
 {
-    const uint64_t seconds = r->duration_us / 1000000;
-    const char *about = r->code != 0 ? "about " : "";
-    char length[64];
-    if (seconds < 120)
-        snprintf(length, sizeof length, "%s%.1f s", about, (double)r->duration_us / 1e6);
-    else
-        snprintf(length, sizeof length, "%s%" PRIu64 " min %" PRIu64 " s", about, seconds / 60, seconds % 60);
+    char length[64] = "";
+    phrase_add_gap(length, sizeof length, r->duration_us / 1000, r->code != 0);
     /* A node without a leader may be cut off from a chain that continues, so it speaks only for itself. */
     if (strcmp(r->subject, "ongoing") == 0)
         snprintf(ret, size, "this node has seen no block after %" PRIu64 " for %s so far%s%s", r->head.number, length,
                  COLON(r->text));
+    else if (r->last_number > r->count)
+        snprintf(ret, size, "the chain stalled %" PRIu32 " times from block %" PRIu64 " on, for up to %s%s%s",
+                 r->repeats, r->count, length, COLON(r->text));
     else
         snprintf(ret, size, "the chain stalled for %s after block %" PRIu64 "%s%s%s", length, r->head.number,
                  strcmp(r->subject, "halted") == 0 ? ", until it was halted" : "", COLON(r->text));
+}
+
+static void describe_change(const struct event_record *r, char *ret, size_t size)
+{
+    snprintf(ret, size, "this node %s%s%s with block %" PRIu64,
+             r->subject[0] != '\0' ? "took over" : "began to sequence", AFTER(" from ", r->subject), r->count);
+    if (r->duration_us != 0) {
+        phrase_add(ret, size, ", after a gap of ");
+        phrase_add_gap(ret, size, r->duration_us / 1000, r->code != 0);
+    }
+    phrase_add(ret, size, "%s%s", COLON(r->text));
+}
+
+static void describe_hole(const struct event_record *r, char *ret, size_t size)
+{
+    snprintf(ret, size, "%sprobably no follower received ", r->kind == RECORDED_HOLE_END ? "the hole has ended: " : "");
+    phrase_add_blocks(ret, size, r->count, r->last_number);
+    phrase_add(ret, size, " by gossip");
+    if (r->kind == RECORDED_HOLE)
+        phrase_add(ret, size, ", so nodes without a conductor need an execution peer or L1 to continue");
 }
 
 void event_sentence_make(const struct event_record *r, char *ret, size_t size)
@@ -248,10 +276,11 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
         describe_stall(r, ret, size);
         return;
     case RECORDED_HOLE:
-        snprintf(ret, size,
-                 "no follower received block %" PRIu64 " by gossip, so nodes without a conductor stall until they get "
-                 "it from an execution peer or from L1",
-                 r->count);
+    case RECORDED_HOLE_END:
+        describe_hole(r, ret, size);
+        return;
+    case RECORDED_SEQUENCER:
+        describe_change(r, ret, size);
         return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");

@@ -48,10 +48,30 @@ static void put_evidence(struct text *o, const struct event_record *r)
              r->evidence.voters);
 }
 
+static void put_blocks(struct text *o, const struct event_record *r)
+{
+    const bool is_open_hole = r->kind == RECORDED_HOLE && r->last_number == 0;
+    if (is_open_hole)
+        text_put(o, ",\"blocks\":{\"first\":%" PRIu64 ",\"last\":null}", r->count);
+    else if (r->last_number != 0)
+        text_put(o, ",\"blocks\":{\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}", r->count, r->last_number);
+    else
+        text_put(o, ",\"blocks\":null");
+}
+
+static void put_optional(struct text *o, const char *name, const char *text)
+{
+    if (text[0] != '\0')
+        put_member(o, name, text);
+    else
+        text_put(o, ",\"%s\":null", name);
+}
+
 static void put_event(struct text *o, const struct event_record *r)
 {
-    char sentence[EVENT_SENTENCE_SIZE], by[WHO_SIZE];
+    char sentence[EVENT_SENTENCE_SIZE], by[WHO_SIZE], command[COMMAND_SIZE];
     event_get_by(r, by);
+    event_get_command(r, command);
     event_sentence_make(r, sentence, sizeof sentence);
     text_put(o, "{\"sequence\":%" PRIu64 ",\"run\":%" PRIu32 ",\"time_ms\":%" PRIu64 ",\"mono_us\":%" PRIu64,
              r->sequence, r->run, r->wall_ms, r->mono_ns / 1000);
@@ -60,12 +80,11 @@ static void put_event(struct text *o, const struct event_record *r)
     put_member(o, "subject", r->subject);
     put_member(o, "why", r->text);
     put_member(o, "detail", r->detail);
-    if (by[0] != '\0')
-        put_member(o, "by", by);
-    else
-        text_put(o, ",\"by\":null");
+    put_optional(o, "by", by);
+    put_optional(o, "command", command);
     text_put(o, ",\"code\":%" PRId32 ",\"term\":%" PRIu64, r->code, r->term);
     put_block(o, "head", &r->head);
+    put_blocks(o, r);
     put_evidence(o, r);
     text_put(o, ",\"duration_us\":%" PRIu64 ",\"count\":%" PRIu64 ",\"repeats\":%" PRIu32 "}", r->duration_us, r->count,
              r->repeats);

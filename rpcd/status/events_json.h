@@ -1,5 +1,5 @@
-/* Encodes the result of conductor_events from the event ring in shared memory. rpcd/methods/descriptions.toml describes
- * the fields. */
+/* Encodes the result of conductor_events or conductor_history from a ring in shared memory.
+ * rpcd/methods/descriptions.toml describes the fields. */
 #ifndef OC_RPCD_STATUS_EVENTS_JSON_H
 #define OC_RPCD_STATUS_EVENTS_JSON_H
 

@@ -41,13 +41,13 @@ void status_note_consensus_alive(struct status *s, uint32_t incarnation)
         s->is_consensus_down = false;
 }
 
-int status_set_events(struct status *s, int fd)
+int status_map_events(struct event_reader **ring, int fd)
 {
     struct event_reader *events = event_reader_open(fd);
     if (events == NULL)
         return -errno;
-    event_reader_close(s->events);
-    s->events = events;
+    event_reader_close(*ring);
+    *ring = events;
     return 0;
 }
 

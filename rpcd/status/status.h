@@ -27,10 +27,11 @@ struct shadow_status {
 
 struct status {
     const struct config_common *config;
-    const char *runbook_base_url; /* The value of --rpc.runbook-base-url. NULL means the same as "". */
+    const char *runbook_base_url;              /* The value of --rpc.runbook-base-url. NULL means the same as "". */
     struct page_reader *pages[ROLE_RELAY + 1]; /* Indexed by the owner's role. Use the functions below to read them. */
     bool is_consensus_down;                    /* The channel to consensus has closed, so its page counts as stale. */
     struct event_reader *events;               /* The event ring, or NULL until the supervisor has sent it. */
+    struct event_reader *history;              /* The same for the history. */
     struct commit_history commits;
     struct failed_commits failed_commits;
     struct shadow_status shadow;
@@ -43,8 +44,8 @@ int status_set_page(struct status *s, const struct msg_page *page, int fd);
 /* Records that consensus has answered on a new channel. `incarnation` identifies which start of that process answered.
  * If the mapped consensus page is from the same start, it no longer counts as stale because of the closed channel. */
 void status_note_consensus_alive(struct status *s, uint32_t incarnation);
-/* Maps the event ring. Borrows fd. Returns 0 or -errno. */
-int status_set_events(struct status *s, int fd);
+/* Maps a ring of events in place of *ring. Borrows fd. Returns 0 or -errno. */
+int status_map_events(struct event_reader **ring, int fd);
 
 /* status_read_consensus and the next four functions each copy a shared page to *ret. They return false and zero *ret if
  * the page is missing, or if it is stale and the function's comment does not say otherwise. */

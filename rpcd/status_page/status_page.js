@@ -1,7 +1,8 @@
-// Polls /status.json and shows it. Names and texts from other machines must only become text nodes, never HTML.
+// Polls /status.json and /history.json, and shows them. Names and texts from other machines must only become text nodes, never HTML.
 'use strict';
 (function () {
   const SVG = 'http://www.w3.org/2000/svg', PERIOD_MS = 400, TIMEOUT_MS = 3000, STEP_AFTER_MS = 700;
+  const HISTORY_PERIOD_MS = 3000, HISTORY_LINES = 6;
   const byId = id => document.getElementById(id);
   let self = '', last = null, commits = [], heads = [], headSeen = null, blockMs = 0, eventShown = -1, troubleMs = 0;
 
@@ -326,14 +327,15 @@
     if (e.kind === 'health' || e.kind === 'ready') return e.code === 0 ? 'good' : 'warn';
     if (e.kind === 'sequencer_start' || e.kind === 'sequencer_adopt') return e.code === 0 ? 'good' : 'bad';
     if (e.kind === 'transfer' || e.kind === 'taken_over' || e.kind === 'operator') return e.code === 0 ? '' : 'bad';
-    if (e.kind === 'hole') return 'warn';
+    if (e.kind === 'sequencer_change') return 'lead';
+    if (e.kind === 'hole' || e.kind === 'hole_end') return 'warn';
     if (e.kind === 'stall') return e.subject === 'ongoing' ? 'bad' : 'warn';
     if (e.kind === 'contact') return e.code === 1 ? 'good' : 'warn';
     return e.kind === 'unsafe_head' ? 'warn' : e.kind === 'started' ? 'good' : '';
   }
   function eventItem(e) {
     const item = make('li', { class: levelOf(e) }, make('time', { datetime: new Date(e.time_ms).toISOString() }, clock(e.time_ms)), make('span', {}, e.what));
-    const extra = [e.duration_us && e.kind !== 'stall' ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' times so far' : ''].filter(Boolean).join(', ');
+    const extra = [e.duration_us && e.kind !== 'stall' && e.kind !== 'sequencer_change' ? duration(e.duration_us) : '', e.repeats > 8 ? e.repeats + ' times so far' : ''].filter(Boolean).join(', ');
     if (extra) item.append(make('em', {}, extra));
     if (e.kind === 'process_down' && e.detail) item.append(make('pre', {}, e.detail));
     const blocks = e.evidence ? ['lost', 'found'].filter(key => e.evidence[key]) : [];
@@ -347,6 +349,33 @@
     // As in conductorctl events, the commit permit is left out, because it changes at every start and stop of the sequencer.
     const shown = events.filter(e => (e.kind === 'decision' ? e.subject : e.kind) !== 'permit');
     byId('events').querySelector('ol').replaceChildren(...shown.reverse().map(eventItem));
+  }
+
+  // Returns a text that is equal for the records of one incident: every member records a halt or rewind, a failover is
+  // also a stall, and a hole may have a second record for its end.
+  function incidentOf(e) {
+    if (e.kind === 'stall' || e.kind === 'sequencer_change') return ['gap', e.node, e.head?.hash, e.duration_us].join();
+    if (e.kind === 'hole' || e.kind === 'hole_end') return ['hole', e.node, e.count].join();
+    return [e.kind, e.subject, e.count, e.head?.hash, e.kind === 'operator' ? e.time_ms : ''].join();
+  }
+  // As in conductorctl history, a stall takes its cause from the member that saw it.
+  function withBestCause(e, records) {
+    const isVague = stall => stall.detail === 'unknown' || stall.detail === 'leader_late';
+    const seen = isVague(e) && e.head && records.find(r => r.subject === 'ongoing' && r.head?.hash === e.head.hash && !isVague(r));
+    return seen ? { ...e, what: e.what.slice(0, e.what.length - e.why.length) + seen.why } : e;
+  }
+  function showHistory(answers) {
+    const read = answers.filter(a => a.result), incidents = new Map();
+    const records = read.flatMap(a => a.result.events.map(e => ({ ...e, node: a.id }))).sort((a, b) => a.time_ms - b.time_ms);
+    for (const e of records.filter(e => e.kind !== 'started' && !(e.kind === 'stall' && e.subject === 'ongoing'))) {
+      const earlier = incidents.get(incidentOf(e));
+      if (!earlier || earlier.node === e.node) incidents.set(incidentOf(e), e);
+    }
+    const items = [...incidents.values()].slice(-HISTORY_LINES).reverse().map(e => withBestCause(e, records))
+      .map(e => eventItem({ ...e, evidence: null, repeats: 1, what: e.what.replace(/^this node/, () => e.node) }));
+    byId('history').querySelector('ol').replaceChildren(...(items.length ? items : [make('li', {}, 'Nothing is recorded.')]));
+    const missing = (last ? last.status.servers : []).map(m => m.id).filter(id => !read.some(a => a.id === id));
+    say(byId('history').querySelector('.missing'), missing.length ? 'The records of ' + missing.join(', ') + ' are missing.' : '');
   }
 
   // ---- polling ----
@@ -375,10 +404,18 @@
     if (value !== null && typeof value === 'object') for (const key of Object.keys(value)) value[key] = sanitize(value[key]);
     return value;
   }
-  async function poll() {
+  function load(file) {
     // The page's own URL may have a password, and fetch refuses that. The browser sends the password by itself.
-    const url = new URL('status.json', location.origin + location.pathname);
-    const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(response => response.json()).then(sanitize).catch(() => null);
+    const url = new URL(file, location.origin + location.pathname);
+    return fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(response => response.json()).then(sanitize).catch(() => null);
+  }
+  async function pollHistory() {
+    const answers = await load('history.json');
+    setTimeout(pollHistory, HISTORY_PERIOD_MS);
+    if (Array.isArray(answers)) showHistory(answers);
+  }
+  async function poll() {
+    const answer = await load('status.json');
     setTimeout(poll, PERIOD_MS);
     byId('live').hidden = false;
     byId('live').className = answer === null ? '' : 'on';
@@ -394,6 +431,6 @@
     show();
     showEvents(answer.events.events);
   }
-  poll();
+  poll().then(pollHistory);
   addEventListener('resize', () => { if (last && !document.querySelector('main.stale')) show(); });
 })();

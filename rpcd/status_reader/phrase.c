@@ -43,3 +43,23 @@ void phrase_add_duration(char *buf, size_t size, uint64_t seconds)
     else
         phrase_add(buf, size, "%" PRIu64 " s", seconds);
 }
+
+void phrase_add_gap(char *buf, size_t size, uint64_t ms, bool is_estimated)
+{
+    const uint64_t seconds = ms / 1000;
+    const char *about = is_estimated ? "about " : "";
+    if (seconds < 120)
+        phrase_add(buf, size, "%s%.1f s", about, (double)ms / 1e3);
+    else
+        phrase_add(buf, size, "%s%" PRIu64 " min %" PRIu64 " s", about, seconds / 60, seconds % 60);
+}
+
+void phrase_add_blocks(char *buf, size_t size, uint64_t first, uint64_t last)
+{
+    if (last == 0)
+        phrase_add(buf, size, "block %" PRIu64 " and an unknown number after it", first);
+    else if (last == first)
+        phrase_add(buf, size, "block %" PRIu64, first);
+    else
+        phrase_add(buf, size, "blocks %" PRIu64 " to %" PRIu64, first, last);
+}

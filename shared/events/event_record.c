@@ -37,6 +37,52 @@ void event_set_by(struct event_record *r, const char who[WHO_SIZE])
     copy_who(r->request.by, who);
 }
 
+static void copy_command(char dst[COMMAND_SIZE], const char *command)
+{
+    char text[COMMAND_SIZE] = "";
+    memcpy(text, command, strnlen(command, sizeof text - 1));
+    event_copy_text(dst, COMMAND_SIZE, text);
+}
+
+void event_get_command(const struct event_record *r, char ret[COMMAND_SIZE])
+{
+    copy_command(ret, r->kind == RECORDED_OPERATOR ? r->request.command : "");
+}
+
+void event_set_command(struct event_record *r, const char command[COMMAND_SIZE])
+{
+    copy_command(r->request.command, command);
+}
+
+bool event_belongs_in_history(const struct event_record *r)
+{
+    static const struct {
+        enum event_kind kind;
+        const char *subject; /* NULL stands for any subject. */
+    } kept[] = {
+        {RECORDED_SEQUENCER, NULL},
+        {RECORDED_STALL, NULL},
+        {RECORDED_HOLE, NULL},
+        {RECORDED_HOLE_END, NULL},
+        {RECORDED_HEAD, "rewound"},
+        {RECORDED_HEAD, "withdrawn"},
+        {RECORDED_HEAD, "adopted"},
+        {RECORDED_ORDER, "halt"},
+        {RECORDED_ORDER, "pause"},
+        {RECORDED_ORDER, "resume"},
+        {RECORDED_ORDER, "in_charge"},
+        {RECORDED_ORDER, "go_in_charge"},
+        {RECORDED_OPERATOR, EVENT_FORCE_NEW_CLUSTER},
+        {RECORDED_OPERATOR, EVENT_OVERRIDE},
+        {RECORDED_OPERATOR, EVENT_ACCEPT_LOSS},
+    };
+    const bool was_refused = r->kind == RECORDED_OPERATOR && r->code != 0;
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0] && !was_refused; i++)
+        if (r->kind == kept[i].kind && (kept[i].subject == NULL || strcmp(r->subject, kept[i].subject) == 0))
+            return true;
+    return false;
+}
+
 bool event_has_evidence(const struct event_record *r)
 {
     return r->kind == RECORDED_HEAD && r->code != EVIDENCE_NONE;

@@ -40,15 +40,22 @@
  *   OPERATOR      An operator made the request `subject`. `text` has its arguments, or the error if `code` is not 0.
  *   HEAD          `subject` is "left" or "ahead" if a block was rejected, because op-node had left the committed chain
  *                 or was ahead of it. It is "adopted" or "rewound" if the consensus head moved without a commit, and
- *                 "withdrawn" for a rewind of unacknowledged blocks only. `code` is an enum evidence_kind.
+ *                 "withdrawn" for a rewind of unacknowledged blocks only. `code` is an enum evidence_kind. A rewind
+ *                 has discarded the blocks from `count` to `last_number`.
  *   CONTACT       Contact with the member `subject` was lost (`code` 0), or regained (`code` 1) after `duration_us`.
  *   REPAIR        The cluster automatically repairs the membership of `subject`. `text` describes the action.
  *   ORDER         `subject` is halt, pause, resume, drain or undrain. `text` is the reason or the member, and `detail`
- *                 names the caller.
+ *                 names the caller. `count` is the index of the log entry, which is the same on all members.
  *   STALL         No block followed `head` for `duration_us`. `subject` is "ended", "halted" if a halt ended the stall,
  *                 or "ongoing". `text` is the cause, and `detail` the name of the cause. `code` is 1 if the duration
- *                 is estimated from the block's timestamp.
- *   HOLE          No follower has received the block with the number `count` by gossip. */
+ *                 is estimated from the block's timestamp. Only the history has the subject "repeated", for one or
+ *                 more stalls like the previous one (supervisor/conductor/incident/stall_series.h).
+ *   HOLE          No follower seems to have received the blocks from `count` to `last_number` by gossip. If the hole
+ *                 has not ended yet, `last_number` is 0.
+ *   HOLE_END      Such a hole has ended. The fields are those of HOLE.
+ *   SEQUENCER     The chain has changed to this node's blocks, beginning with block `count`. `subject` is the member
+ *                 that built the previous block, or "" if that is unknown. `duration_us` is the gap after `head`, or 0
+ *                 if that is unknown. `text`, `detail` and `code` are those of STALL. */
 #define EVENT_KINDS(X)                                                                                                 \
     X(STARTED, "started")                                                                                              \
     X(STOPPING, "stopping")                                                                                            \
@@ -73,7 +80,9 @@
     X(REPAIR, "repair")                                                                                                \
     X(ORDER, "order")                                                                                                  \
     X(STALL, "stall")                                                                                                  \
-    X(HOLE, "hole")
+    X(HOLE, "hole")                                                                                                    \
+    X(HOLE_END, "hole_end")                                                                                            \
+    X(SEQUENCER, "sequencer_change")
 
 enum event_kind {
     RECORDED_NONE,
@@ -99,6 +108,7 @@ struct event_evidence {
 struct event_request {
     char params[TEXT_SIZE];
     char by[WHO_SIZE];
+    char command[COMMAND_SIZE]; /* The command of conductorctl that made the request, or "". */
 };
 
 struct event_record {
@@ -115,7 +125,7 @@ struct event_record {
     /* How often the same event has recently occurred. This includes occurrences that were not stored, because only a
      * few of an event's frequent repeats are. */
     uint32_t repeats;
-    uint64_t reserved;
+    uint64_t last_number; /* The last block of a range that begins with block `count`, or 0. */
     char subject[SERVER_ID_SIZE];
     char text[TEXT_SIZE];
     union {
@@ -138,6 +148,18 @@ const char *event_kind_name(uint32_t kind);
 void event_get_by(const struct event_record *r, char ret[WHO_SIZE]);
 /* Stores the caller's name in an operator event. `who` need not be NUL-terminated. */
 void event_set_by(struct event_record *r, const char who[WHO_SIZE]);
+/* Copies the command of an operator event to `ret`, or "" if there is none. */
+void event_get_command(const struct event_record *r, char ret[COMMAND_SIZE]);
+/* Stores the command in an operator event. `command` need not be NUL-terminated. */
+void event_set_command(struct event_record *r, const char command[COMMAND_SIZE]);
+
+/* The subjects of the operator events after which blocks can be lost without a rewind in the Raft log. */
+#define EVENT_FORCE_NEW_CLUSTER "force a new cluster of this server alone"
+#define EVENT_OVERRIDE "override leader"
+#define EVENT_ACCEPT_LOSS "conductor_acceptLoss"
+
+/* Returns whether the event concerns the chain that users see, so that the history keeps it (event_ring.h). */
+bool event_belongs_in_history(const struct event_record *r);
 
 bool event_has_evidence(const struct event_record *r);
 /* Returns the name of the event's evidence kind, such as "l1_hash", or "unknown" for a kind that this release does not

@@ -1,5 +1,8 @@
-/* The event history in memory: a ring of the newest EVENT_SLOTS records in a sealed memfd. The supervisor is the only
- * writer. rpcd reads the ring for `conductorctl events`, and consensus copies it to the event file.
+/* Events in memory: a ring of the newest EVENT_SLOTS records in a sealed memfd. The supervisor is the only writer. rpcd
+ * reads the ring, and consensus copies it to a file.
+ *
+ * A conductor has two such rings. One has all events, for `conductorctl events`. The other is the history, for
+ * `conductorctl history`. It has only the few events that concern the chain, so routine events cannot push them out.
  *
  * The writer never blocks and cannot fail: all memory is allocated at the start, and a new record overwrites the oldest
  * one without regard to readers. Readers take no lock. A reader copies a slot, and accepts the copy only if its
@@ -20,6 +23,9 @@
 #define EVENT_FILE_VERSION 1
 /* The file is <raft.storage.dir>/<raft.server.id>.events, next to the storage directory. */
 #define EVENT_FILE_SUFFIX ".events"
+/* The history's file lies beside it, and has the same format. Its first record is a copy of the RECORDED_STARTED event
+ * with which the history began, whose `code` is 1 if the node had no earlier events. */
+#define HISTORY_FILE_SUFFIX ".history"
 
 /* Returns the slot of the record with this sequence number, which is the same in the file and in the ring. */
 size_t event_slot_of(uint64_t sequence);

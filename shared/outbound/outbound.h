@@ -20,7 +20,7 @@
  * fail. */
 #define OUTBOUND_CALLS_MAX 256
 #define OUTBOUND_ENDPOINTS_MAX 2
-#define OUTBOUND_HEADERS_MAX 2
+#define OUTBOUND_HEADERS_MAX 3
 
 struct outbound;
 struct outbound_call;

@@ -33,6 +33,9 @@ struct msg_leadership {
     uint64_t election_cause;     /* Why this node knows no leader, or why it was elected (enum election_cause). */
     struct halt_drain_state halt_drain;
     struct block_id head;
+    /* This node leads, and has built a block in this term. The change wakes the supervisor, so that it records the
+     * change of sequencer at once, and not only at its next look at the shared page. */
+    uint64_t has_built;
 };
 
 /* Describes an automatic membership change, which the supervisor records as an event. */
@@ -123,6 +126,12 @@ struct msg_head_event {
     /* For HEAD_REWOUND and HEAD_ADOPTED, the evidence. Its kind is EVIDENCE_NONE if the log entry stores none. */
     struct evidence evidence;
     char attesting_voters[TEXT_SIZE]; /* The names of the attesting voters, separated by commas. */
+};
+
+struct msg_order_applied {
+    uint64_t index;       /* The index of the log entry. */
+    struct block_id head; /* The consensus head at that entry. */
+    struct order_command order;
 };
 
 struct msg_certificates_result {

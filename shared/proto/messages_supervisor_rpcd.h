@@ -26,6 +26,7 @@ struct msg_admin {
     char id[SERVER_ID_SIZE];
     char addr[SERVER_ADDR_SIZE];
     char who[WHO_SIZE];
+    char command[COMMAND_SIZE];
 };
 
 struct msg_ask_settings {
@@ -41,6 +42,7 @@ struct msg_note {
     char params[TEXT_SIZE];       /* The parameters as JSON, possibly truncated. */
     char text[TEXT_SIZE];         /* The error message, if the request failed. */
     char who[WHO_SIZE];
+    char command[COMMAND_SIZE];
 };
 
 struct msg_miner_answer {

@@ -7,7 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#define WHO_SIZE 128 /* The size of a readable description of who made a request. */
+#define WHO_SIZE 128    /* The size of a readable description of who made a request. */
+#define COMMAND_SIZE 48 /* The size of the command of conductorctl that made a request, such as "unpause --all". */
 #define HALT_REASON_SIZE 256
 #define REPLICA_LEVEL 7 /* The feature level that a replica needs. */
 

@@ -93,6 +93,8 @@ struct page_consensus {
      * committing several blocks faster than the supervisor reads this page. The supervisor subtracts this value from
      * the time of the newest commit to find when the slow block itself was committed. */
     uint64_t burst_ms;
+    /* The last term in which a block was built, and the number of that term's first block. Both are 0 if unknown. */
+    uint64_t built_term, built_first;
     uint64_t commits_total;
     uint64_t commits_failed_total;
     uint64_t future_blocks_total; /* The commits that were rejected for a timestamp ahead of the quorum's clocks. */

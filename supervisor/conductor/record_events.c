@@ -212,7 +212,7 @@ void events_note_repair(struct conductor *c, const struct msg_repair *m)
     events_put(c, &r);
 }
 
-void events_note_order(struct conductor *c, const struct order_command *m)
+void events_note_order(struct conductor *c, const struct msg_order_applied *m)
 {
     static const char *const names[ORDER_VERB_COUNT] = {[ORDER_VERB_HALT] = "halt",
                                                         [ORDER_VERB_HALT_BY_PAUSING] = "pause",
@@ -223,13 +223,14 @@ void events_note_order(struct conductor *c, const struct order_command *m)
                                                         [ORDER_VERB_HAND_BACK] = "hand_back",
                                                         [ORDER_VERB_IN_CHARGE] = "in_charge",
                                                         [ORDER_VERB_GO_IN_CHARGE] = "go_in_charge"};
-    struct order_command order = *m;
+    struct order_command order = m->order;
     if (order.verb >= ORDER_VERB_COUNT || names[order.verb] == NULL)
         return;
     order.by[sizeof order.by - 1] = order.text[sizeof order.text - 1] = '\0';
     struct event_record r = event_record_make(RECORDED_ORDER, names[order.verb], order.text);
     event_copy_text(r.detail, sizeof r.detail, order.by);
-    r.head = c->facts.cluster.last.head;
+    r.head = m->head;
+    r.count = m->index;
     events_put(c, &r);
 }
 
@@ -387,6 +388,10 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
     const bool is_unpublished = m->kind == HEAD_REWOUND && m->acknowledged_count == 0;
     struct event_record r = event_record_make(RECORDED_HEAD, is_unpublished ? "withdrawn" : names[m->kind], text);
     r.head = m->block;
+    if (m->kind == HEAD_REWOUND) {
+        r.count = m->from_number;
+        r.last_number = is_unpublished ? m->head.number : m->from_number + m->acknowledged_count - 1;
+    }
     if (m->evidence.kind != EVIDENCE_NONE)
         add_evidence(&r, m);
     events_put(c, &r);
@@ -394,16 +399,18 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
 
 /* ---- operators' requests ---- */
 
-static void note_operator(struct conductor *c, struct event_record *r, const char *params, const char who[WHO_SIZE])
+static void note_operator(struct conductor *c, struct event_record *r, const char *params, const char who[WHO_SIZE],
+                          const char command[COMMAND_SIZE])
 {
     event_set_by(r, who);
-    const struct log_attr by = LOG_S("by", r->request.by);
+    event_set_command(r, command);
+    const struct log_attr by = LOG_S("by", r->request.by), typed = LOG_S("command", r->request.command);
     events_put(c, r);
     if (r->code == 0)
-        LOG_INFO("Operator request", LOG_S("request", r->subject), LOG_S("params", params), by);
+        LOG_INFO("Operator request", LOG_S("request", r->subject), LOG_S("params", params), by, typed);
     else
         LOG_WARN("Operator request refused", LOG_S("request", r->subject), LOG_S("params", params),
-                 LOG_S("reason", r->text), by);
+                 LOG_S("reason", r->text), by, typed);
 }
 
 void events_note_request(struct conductor *c, const struct msg_admin *a)
@@ -412,7 +419,7 @@ void events_note_request(struct conductor *c, const struct msg_admin *a)
         [ADMIN_PAUSE] = "pause",
         [ADMIN_RESUME] = "resume",
         [ADMIN_STOP] = "stop",
-        [ADMIN_OVERRIDE] = "override leader",
+        [ADMIN_OVERRIDE] = EVENT_OVERRIDE,
         [ADMIN_TRANSFER] = "transfer leadership",
         [ADMIN_TRANSFER_TO] = "transfer leadership",
         [ADMIN_NODE_START] = "start op-node",
@@ -426,7 +433,7 @@ void events_note_request(struct conductor *c, const struct msg_admin *a)
         params = a->flag != 0 ? "on" : "off";
     struct event_record r = event_record_make(RECORDED_OPERATOR, known ? names[a->verb] : "unknown request", params);
 
-    note_operator(c, &r, params, a->who);
+    note_operator(c, &r, params, a->who, a->command);
 }
 
 void events_note_refusal(struct conductor *c, int rc, const char *text)
@@ -446,5 +453,5 @@ void events_note_admin(struct conductor *c, const struct msg_note *m)
     struct event_record r = event_record_make(RECORDED_OPERATOR, note.request, note.rc == 0 ? note.params : note.text);
     event_copy_text(r.detail, sizeof r.detail, note.params);
     r.code = note.rc;
-    note_operator(c, &r, note.params, note.who);
+    note_operator(c, &r, note.params, note.who, note.command);
 }

@@ -100,21 +100,23 @@ static bool lacks_quorum(const struct facts *f)
     return voters > 0 && 2 * reachable <= voters;
 }
 
-/* Returns the age of the consensus head's timestamp, or 0 if it is unknown. op-node may be a few blocks behind. */
-static int64_t find_head_age_ms(const struct facts *f, uint64_t block_time_ms)
-{
-    const struct msg_health *h = &f->node.health;
-    const uint64_t head = f->cluster.view.head.number;
-    if (h->unsafe_head.number == 0 || h->unsafe_head.number > head || h->unsafe_timestamp == 0)
-        return 0;
-    const uint64_t head_ms = h->unsafe_timestamp * 1000 + (head - h->unsafe_head.number) * block_time_ms;
-    return (int64_t)min_u64(saturating_sub(facts_cluster_wall_ms(f), head_ms), LIMIT_BLOCK_AGE_MS);
-}
-
 /* A witness has no op-node to tell it the block time, and assumes a long one. */
 static uint64_t find_block_time_ms(const struct facts *f)
 {
     return f->opts->raft_witness ? LIMIT_NO_BLOCK_MS / 2 : facts_intervals(f).block_ms;
+}
+
+/* op-node's head may be a few blocks away from that block. */
+uint64_t incidents_find_block_age_ms(const struct conductor *c, uint64_t number)
+{
+    const struct facts *f = &c->facts;
+    const struct msg_health *h = &f->node.health;
+    const uint64_t own = h->unsafe_head.number, block_time_ms = find_block_time_ms(f);
+    if (own == 0 || own > f->cluster.view.head.number || h->unsafe_timestamp == 0)
+        return 0;
+    const uint64_t block_ms = h->unsafe_timestamp * 1000 + saturating_sub(number, own) * block_time_ms -
+                              saturating_sub(own, number) * block_time_ms;
+    return min_u64(saturating_sub(facts_cluster_wall_ms(f), block_ms), LIMIT_BLOCK_AGE_MS);
 }
 
 /* Unlike in facts_is_halted(), HALT_PREPARED does not count: all members are paused, but the sequencer still runs, so
@@ -141,7 +143,7 @@ static struct stall_input gather_input(const struct conductor *c)
         .is_consensus_up = k->is_up,
         .head = k->view.head_valid ? k->view.head : c->incidents.stall.gap.head,
         .head_changed_ms = changed_ms != 0 && changed_ms <= f->now_ns / MS_NS ? (int64_t)changed_ms : now_ms(f),
-        .head_age_ms = find_head_age_ms(f, block_time_ms),
+        .head_age_ms = (int64_t)incidents_find_block_age_ms(c, k->view.head.number),
         .term = k->view.term,
         .commits = k->view_valid ? k->view.commits_total : c->incidents.stall.commits,
         .knows_leader = k->last.leader_id[0] != '\0',
@@ -208,30 +210,72 @@ void incidents_stamp_report(const struct conductor *c, struct incident_report *r
 
 /* ---- events, log lines and metrics ---- */
 
-static void record_stall(struct conductor *c, const struct stall_result *result)
+static struct event_record make_gap_event(const struct facts *f, enum event_kind kind, const char *subject,
+                                          const struct gap *gap, int64_t length_ms)
 {
-    static const char *const subjects[] = {
-        [STALL_CONTINUES] = "ongoing", [STALL_ENDED_BY_BLOCK] = "ended", [STALL_ENDED_BY_HALT] = "halted"};
-    const struct gap *gap = &result->gap;
     char cause[CAUSE_TEXT_SIZE], text[CAUSE_TEXT_SIZE + 32];
     cause_describe(&gap->cause, cause);
     const bool adds_quorum = gap->lacked_quorum && gap->cause.election != ELECTION_NO_QUORUM;
-    snprintf(text, sizeof text, "%s%s", cause, adds_quorum ? ", and no quorum was reachable" : "");
+    if (adds_quorum && strcmp(cause_name(&gap->cause), "unknown") == 0)
+        snprintf(text, sizeof text, "no quorum was reachable");
+    else
+        snprintf(text, sizeof text, "%s%s", cause, adds_quorum ? ", and no quorum was reachable" : "");
 
-    struct event_record r = event_record_make(RECORDED_STALL, subjects[result->news], text);
+    struct event_record r = event_record_make(kind, subject, text);
     event_copy_text(r.detail, sizeof r.detail, gap->lacked_quorum ? "quorum_lost" : cause_name(&gap->cause));
     r.code = gap->basis == STALL_BASIS_TIMESTAMP;
     r.head = gap->head;
-    r.duration_us = (uint64_t)result->length_ms * 1000;
-    events_put(c, &r);
+    if (length_ms <= 0)
+        return r;
+    r.duration_us = (uint64_t)length_ms * 1000;
+    /* A supervisor that is suspended right after the gap notices its end much later. */
+    r.wall_ms = f->wall_ms - (uint64_t)(now_ms(f) - gap->since_ms - length_ms);
+    return r;
+}
 
-    const struct log_attr length = LOG_I("ms", result->length_ms), head = LOG_U("after_block", gap->head.number);
+static void record_stall(struct conductor *c, const struct stall_result *result)
+{
+    static const char *const subjects[] = {[STALL_CONTINUES] = "ongoing",
+                                           [STALL_ENDED_BY_BLOCK] = "ended",
+                                           [STALL_REPEATED] = "repeated",
+                                           [STALL_ENDED_BY_HALT] = "halted"};
+    struct event_record r =
+        make_gap_event(&c->facts, RECORDED_STALL, subjects[result->news], &result->gap, result->length_ms);
+    if (result->news != STALL_REPEATED || stall_series_add(&c->incidents.series, &r, (uint64_t)now_ms(&c->facts)))
+        events_put(c, &r);
+    if (result->news == STALL_REPEATED)
+        return;
+
+    const struct log_attr length = LOG_I("ms", result->length_ms), head = LOG_U("after_block", r.head.number);
     if (result->news == STALL_CONTINUES) {
-        LOG_WARN("No block is being committed", length, head, LOG_S("cause", text));
+        LOG_WARN("No block is being committed", length, head, LOG_S("cause", r.text));
         return;
     }
-    LOG_WARN("A stall has ended", length, head, LOG_S("cause", text),
+    LOG_WARN("A stall has ended", length, head, LOG_S("cause", r.text),
              LOG_S("ended_by", result->news == STALL_ENDED_BY_HALT ? "halt" : "block"));
+}
+
+/* Call this when the first block that this node has built has just become the consensus head. */
+static void record_change_of_sequencer(struct conductor *c)
+{
+    const struct incidents *in = &c->incidents;
+    struct gap gap = in->stall.ended;
+    const bool is_measured = gap.basis != STALL_BASIS_NONE && gap.head.number != 0;
+    /* A gap has no cause if it was short, or if the election lies before it, as when the leader changed in a halt. */
+    if (gap.cause.election == ELECTION_UNKNOWN && gap.cause.state.reason == LEADER_REASON_NONE)
+        gap.cause = in->elected;
+    struct event_record r = make_gap_event(&c->facts, RECORDED_SEQUENCER, in->builder.previous.name, &gap,
+                                           is_measured ? in->stall.ended_length_ms : 0);
+    r.count = c->facts.cluster.view.built_first;
+    events_put(c, &r);
+
+    const struct log_attr from = LOG_S("from", r.subject), to = LOG_S("to", in->builder.current.name),
+                          cause = LOG_S("cause", r.text), length = LOG_U("gap_ms", r.duration_us / 1000),
+                          first = LOG_U("first_block", r.count);
+    if (cause_is_planned(&gap.cause))
+        LOG_INFO("The sequencer has changed", from, to, cause, length, first);
+    else
+        LOG_WARN("The sequencer has changed", from, to, cause, length, first);
 }
 
 void incidents_record(struct conductor *c)
@@ -245,7 +289,10 @@ void incidents_record(struct conductor *c)
         stall_merge(stall, &in, &other);
     }
     const struct stall_result result = stall_update(stall, &in);
-    if (result.news != STALL_NO_NEWS && result.news != STALL_REPEATED)
+    struct event_record sum;
+    if (stall_series_take_sum(&c->incidents.series, (uint64_t)in.now_ms, &sum))
+        events_put(c, &sum);
+    if (result.news != STALL_NO_NEWS)
         record_stall(c, &result);
     if (result.news != STALL_NO_NEWS && result.news != STALL_CONTINUES) {
         c->status.last_stall_us = (uint64_t)result.length_ms * 1000;
@@ -254,7 +301,9 @@ void incidents_record(struct conductor *c)
     c->status.is_stalled = stall_is_ongoing(stall, &in);
     c->status.stalled_since_ms = c->status.is_stalled != 0 ? stall->gap.since_ms : 0;
     if (cluster_is_led_here(k) && strcmp(c->incidents.last_leader, k->self_id) != 0)
-        c->incidents.follows_failure = cause_is_failure(&in.election);
+        c->incidents.elected = in.election;
+    if (builder_update(&c->incidents.builder, k->view.term, k->view.leader_id, k->view.built_term, k->self_id))
+        record_change_of_sequencer(c);
     if (cluster_is_led_here(k) || cluster_is_led_elsewhere(k))
         memcpy(c->incidents.last_leader, k->last.leader_id, sizeof c->incidents.last_leader);
 }

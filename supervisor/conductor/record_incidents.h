@@ -3,21 +3,27 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_RECORD_INCIDENTS_H
 #define OC_SUPERVISOR_CONDUCTOR_RECORD_INCIDENTS_H
 
+#include "supervisor/conductor/incident/builder.h"
 #include "supervisor/conductor/incident/stall.h"
+#include "supervisor/conductor/incident/stall_series.h"
 
 struct conductor;
 
 struct incidents {
     struct stall stall;
+    struct stall_series series;
+    struct builder builder;
+    struct cause elected;             /* Why this node last became the leader in place of another. */
     char last_leader[SERVER_ID_SIZE]; /* The last leader, not counting this node before it has applied its log. */
     struct leader_state transfer;     /* Why this node is transferring leadership, or has just done so. */
-    bool follows_failure;             /* The last change of leader was not planned. */
     int64_t following_since_ms;       /* The last time at which no other member was known to lead. */
 };
 
 /* Returns why this node knows no leader, or why it was elected. Call this before incidents_record(). */
 struct cause incidents_find_election_cause(const struct conductor *c);
-/* Records a stall that has ended or is lasting. */
+/* Returns the age of a block's timestamp, or 0 if that is unknown. */
+uint64_t incidents_find_block_age_ms(const struct conductor *c, uint64_t number);
+/* Records a change of sequencer, and a stall that has ended or is lasting. */
 void incidents_record(struct conductor *c);
 /* Returns this node's part of the status report, without `head` and `age_ms`. */
 struct incident_report incidents_make_report(struct conductor *c);

@@ -142,8 +142,10 @@ void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_
     } else if (w == b->relay) {
         send_listener(w, LISTENER_FLASHBLOCKS, b->relay_port, b->relay_fd);
     }
-    if (b->events_fd >= 0 && (w == b->rpcd || w == b->consensus))
+    if (b->events_fd >= 0 && (w == b->rpcd || w == b->consensus)) {
         (void)worker_channel_send(w, MSG_EVENT_RING, 0, &empty, b->events_fd);
+        (void)worker_channel_send(w, MSG_HISTORY_RING, 0, &empty, b->history_fd);
+    }
 }
 
 void broker_on_gone(struct broker *b, struct worker_channel *w)

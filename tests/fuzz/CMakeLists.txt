@@ -28,6 +28,7 @@ oc_add_fuzz_target(configuration LIBS oc_consensus_peers)
 oc_add_fuzz_target(driver SOURCES member.c LIBS oc_consensus_core)
 oc_add_fuzz_target(events SOURCES no_checksums.c
                    PRODUCT rpcd/status/event_sentence.c rpcd/status/events_json.c rpcd/status/text_buffer.c
+                           rpcd/status_reader/phrase.c
                    LIBS oc_http)
 oc_add_fuzz_target(exported_blocks PRODUCT healthd/commands/payloads.c LIBS oc_shared)
 oc_add_fuzz_target(frame SOURCES no_checksums.c LIBS oc_consensus_peers)

@@ -150,6 +150,9 @@ def follow_a_transfer(c, page, watched):
         page.wait(latency if new is watched else f"!{latency}", 5, "a commit latency on the leader's tiles only")
     page.wait("/flashblocks(forwarding|standing by)/.test(document.getElementById('facts').textContent)", 5, "the relay")
     assert page.run("document.querySelectorAll('#events li').length") > 5
+    newest = "document.querySelector('#history li').textContent"
+    page.wait(f"{newest}.includes('{new.name} took over from {old.name}')", 10, "the last change in the history")
+    assert page.run(text_of("#history")).count("took over") == 3, "each change is shown once, whoever recorded it"
     check_quiet(page, "live")
 
 
@@ -175,6 +178,7 @@ def lose_a_node(c, page, watched):
     page.wait(f"{VERDICT}.includes({lost.name + ' (unreachable)'!r})", 10, "the lost node in words")
     page.wait("document.querySelectorAll('#picture .node.bad').length === 1", 5, "the lost node in the picture")
     page.wait("document.querySelectorAll('#picture .link.lost').length === 1", 5, "its link")
+    page.wait(f"{text_of('#history')}.includes('The records of {lost.name} are missing')", 10, "its missing records")
     lost.start()
     page.wait("document.getElementById('verdict').dataset.level === 'good'", 30, "the node's return")
     # The page lives through a restart of what serves it.

@@ -81,7 +81,7 @@ def a_replica_fills_holes_and_each_is_counted_once(s):
     dropped = drop_one_block(s, lead)
     cl.wait_for(lambda: s.el_head(replica) > dropped, 10, "the replica to pass the hole")
     cl.wait_for(lambda: holes(s), 10, "the event")
-    assert f"no follower received block {dropped} by gossip" in " ".join(replica.ctl("timeline").split())
+    assert f"probably no follower received block {dropped} by gossip" in " ".join(replica.ctl("timeline").split())
 
     lead.ctl("transfer")
     lead = s.c.wait_sequencer(not_this=lead)
@@ -94,6 +94,28 @@ def a_replica_fills_holes_and_each_is_counted_once(s):
     cl.wait_for(lambda: s.el_head(replica) > lost, 10, "the replica to pass the hole")
     cl.wait_for(lambda: len(holes(s)) > 1, 10, "the second event")
     assert holes(s) == [dropped, lost]
+
+
+@pytest.mark.production_timing
+@scenario(block_time_ms=1000, sim=NO_SYNC)
+def a_hole_has_its_range(s):
+    """The leader's gossip is dropped until it loses leadership, so it reports the end of the hole as a follower."""
+    lead = s.c.wait_sequencer()
+    s.wait_moving(2)
+    time.sleep(0.25)
+    s.switch(lead, gossip_drop_out=100)
+    s.c.wait_sequencer(30, not_this=lead)
+
+    def ended_holes():
+        return [line for line in json.loads(lead.ctl("history", "--json"))["lines"]
+                if line["kind"] == "hole" and line["last_block"]]
+
+    [hole] = cl.wait_for(ended_holes, 15, "the end of the hole")
+    built = {e["number"] for e in s.events(lead, "acknowledged")}
+    missed = sorted(built - {e["number"] for e in s.c.journal_events("adopted") if e["via"] == "gossip"})
+    # The first blocks were built before the followers had joined.
+    missed = [number for number in missed if set(range(number, max(built))) <= set(missed)]
+    assert (hole["first_block"], hole["last_block"]) == (missed[0], missed[-1]) and len(missed) > 1
 
 
 @pytest.mark.smoke

@@ -111,6 +111,7 @@ MAY_INCLUDE = {
         "metrics": "access rpc status status_reader",
         "conductorctl/cluster": "conductorctl findings status_reader",
         "conductorctl/doctor": "conductorctl findings status_reader",
+        "conductorctl/history": "conductorctl conductorctl/cluster status_reader",
         "conductorctl/kubernetes": "conductorctl status_reader",
         "conductorctl/migrate": "conductorctl conductorctl/cluster status_reader",
         "conductorctl/pki": "conductorctl",

@@ -115,8 +115,13 @@ static int check_sequencers(const struct ctl_request *req)
 {
     struct survey s;
     unsigned may_sequence = 0, paused = 0;
+    /* The halt has ended, so the command succeeds even if the voters cannot be checked. */
     if (survey_begin(NULL, req, &s) != CTL_OK)
-        return CTL_OK; /* The halt has ended, so the command succeeds even if the voters cannot be checked. */
+        return CTL_OK;
+    if (s.status->is_consensus_down) {
+        survey_end(&s);
+        return CTL_OK;
+    }
     poll_until_halt_cleared(&s);
     for (unsigned i = 0; i < s.count; i++) {
         const struct member_status *member = member_find(s.status, s.names[i]);

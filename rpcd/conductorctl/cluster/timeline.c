@@ -2,6 +2,7 @@
 #include "rpcd/conductorctl/cluster/cluster.h"
 #include "rpcd/conductorctl/cluster/merge_events.h"
 #include "rpcd/conductorctl/event_position.h"
+#include "shared/base/min_max.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -70,6 +71,28 @@ static void print_events(const struct timeline *t, const struct survey *s, const
     }
 }
 
+static void remove_older(cJSON *events, uint64_t since_ms)
+{
+    for (cJSON *event = events != NULL ? events->child : NULL, *next; event != NULL; event = next) {
+        next = event->next;
+        if (field_number(event, "time_ms") < since_ms)
+            cJSON_Delete(cJSON_DetachItemViaPointer(events, event));
+    }
+}
+
+/* Prints what the options select from the members' first answers. `has_earlier` says that a member has more. */
+static void print_first(const struct timeline *t, const struct survey *s, cJSON *events, bool has_earlier)
+{
+    const struct ctl_request *req = t->req;
+    const uint64_t limit = req->has_since_time && req->limit == NULL ? UINT64_MAX : strtoull(t->limit, NULL, 10);
+    if (req->has_since_time)
+        remove_older(events, req->since_ms);
+    print_events(t, s, events, limit);
+    const uint64_t count = (uint64_t)cJSON_GetArraySize(events);
+    if (!req->is_follow && (count > limit || (has_earlier && !req->has_since_time)))
+        ctl_hint_earlier_events(req, min_u64(count, limit));
+}
+
 /* Fetches the events that have not been printed yet from all nodes, and prints them merged. */
 static void read_all(struct timeline *t, struct survey *s, bool is_first)
 {
@@ -81,10 +104,11 @@ static void read_all(struct timeline *t, struct survey *s, bool is_first)
         if (r->position.is_known)
             snprintf(r->params, sizeof r->params, "[%" PRIu64 "," EVENT_PAGE_LIMIT "]", r->position.last);
         else
-            snprintf(r->params, sizeof r->params, "[null,%.20s]", t->limit);
+            snprintf(r->params, sizeof r->params, "[null,%.20s]", t->req->has_since_time ? EVENT_PAGE_LIMIT : t->limit);
         survey_prepare(s, i, "conductor_events", r->params, CALL_TIMEOUT_SHORT_MS);
     }
     survey_send(s);
+    bool has_earlier = false;
     t->stalls.head = s->status->consensus_head.number;
     for (unsigned i = 0; i < count; i++) {
         const struct call *call = &s->calls[i];
@@ -96,10 +120,17 @@ static void read_all(struct timeline *t, struct survey *s, bool is_first)
             t->stalls.head = 0;
         if (!is_unreachable && event_position_advance(&readers[i]->position, call->result) != EVENTS_ASK_AGAIN)
             lists[i] = cJSON_GetObjectItemCaseSensitive(call->result, "events");
+        if (field_number(cJSON_GetArrayItem(lists[i], 0), "sequence") > 1)
+            has_earlier = true;
+        if (is_first)
+            ctl_warn_of_lost_events(t->req, s->names[i], call->result);
     }
     cJSON *events = merge_events(lists, s->names, count);
     merge_stall_events(events, &t->stalls);
-    print_events(t, s, events, is_first ? strtoull(t->limit, NULL, 10) : UINT64_MAX);
+    if (is_first)
+        print_first(t, s, events, has_earlier);
+    else
+        print_events(t, s, events, UINT64_MAX);
     cJSON_Delete(events);
 }
 
@@ -127,9 +158,13 @@ int ctl_timeline(const struct ctl_request *req)
 {
     struct timeline t = {.req = req, .limit = req->limit != NULL ? req->limit : LIMIT_DEFAULT};
     struct survey s;
-    /* Sequence numbers are local to a node, so --since shows only the events of the node at --rpc. */
-    if (req->since != NULL)
+    /* Sequence numbers are local to a node, so they select only the events of the node at --rpc. */
+    if (req->since != NULL && !req->has_since_time) {
+        if (!req->is_json)
+            fprintf(stderr, "conductorctl: a bare number selects the events of one node. For all members, give a "
+                            "time, such as --since 20m\n");
         return ctl_events(req);
+    }
     int code = survey_begin(stderr, req, &s);
     if (code != CTL_OK)
         return code;

@@ -1,10 +1,11 @@
-/* Implements `conductorctl events`, which prints a conductor's event history. */
+/* Implements `conductorctl events`, which prints a conductor's events. */
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/conductorctl/event_position.h"
 
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -75,8 +76,9 @@ void ctl_print_member_event(FILE *out, const cJSON *event, int width)
     if (is_about_commit_permit(event))
         return;
     ctl_format_time(field_number(event, "time_ms"), when, sizeof when);
-    /* The sentence of a stall already has its length. */
-    format_duration(strcmp(kind, "stall") != 0 ? field_number(event, "duration_us") : 0, took, sizeof took);
+    /* The sentence about a gap already has its length. */
+    const bool is_gap = strcmp(kind, "stall") == 0 || strcmp(kind, "sequencer_change") == 0;
+    format_duration(is_gap ? 0 : field_number(event, "duration_us"), took, sizeof took);
     fprintf(out, "%s  ", when);
     if (width > 0)
         fprintf(out, "%-*s  ", width, field_text(event, "node"));
@@ -96,20 +98,76 @@ void ctl_print_event(FILE *out, const cJSON *event)
     ctl_print_member_event(out, event, 0);
 }
 
+void ctl_warn_of_lost_events(const struct ctl_request *req, const char *node, const cJSON *result)
+{
+    char when[CTL_TIME_SIZE];
+    const cJSON *oldest = cJSON_GetArrayItem(field_get(result, "events"), 0);
+    if (!req->has_since_time || field_number(oldest, "sequence") <= 1 ||
+        field_number(oldest, "time_ms") <= req->since_ms)
+        return;
+    ctl_format_time(field_number(oldest, "time_ms"), when, sizeof when);
+    fprintf(stderr, "conductorctl: %s no longer has its events from before %s. conductorctl history reaches further\n",
+            node, when);
+}
+
+void ctl_hint_earlier_events(const struct ctl_request *req, uint64_t limit)
+{
+    /* A script may read both outputs of --json as one. */
+    if (req->is_json && !req->has_since_time)
+        return;
+    (void)fflush(stdout);
+    fprintf(stderr, "conductorctl: only the last %" PRIu64 " events are shown. %s\n", limit,
+            req->has_since_time ? "Leave out --limit to see all"
+                                : "Use --since 12h for more, or conductorctl history for stalls and failovers");
+}
+
+/* Returns how many events of the first answer precede those that --since and --limit select. *ret_is_cut
+ * tells whether the limit leaves out earlier events. */
+static uint64_t count_skipped(const struct ctl_request *req, const cJSON *result, bool *ret_is_cut)
+{
+    const cJSON *event, *events = field_get(result, "events");
+    const uint64_t count = (uint64_t)cJSON_GetArraySize(events);
+    const uint64_t first = field_number(cJSON_GetArrayItem(events, 0), "sequence");
+    uint64_t skipped = 0;
+    if (!req->has_since_time) {
+        *ret_is_cut = req->since == NULL && first > 1;
+        if (req->since != NULL && first > 1 && first - 1 > strtoull(req->since, NULL, 10) && !req->is_json)
+            fprintf(stderr, "conductorctl: the events before number %" PRIu64 " are no longer kept\n", first);
+        return 0;
+    }
+    ctl_warn_of_lost_events(req, field_text(result, "node"), result);
+    cJSON_ArrayForEach(event, events)
+    {
+        if (field_number(event, "time_ms") >= req->since_ms)
+            break;
+        skipped++;
+    }
+    const uint64_t limit = req->limit != NULL ? strtoull(req->limit, NULL, 10) : UINT64_MAX;
+    *ret_is_cut = count - skipped > limit;
+    return *ret_is_cut ? count - limit : skipped;
+}
+
 /* Prints the events in one result of conductor_events. Returns whether more events are available immediately. */
 static bool show(const struct ctl_request *req, const cJSON *result, struct event_position *p)
 {
     const cJSON *event;
+    bool is_cut = false;
+    const uint64_t skipped = p->is_known ? 0 : count_skipped(req, result, &is_cut);
+    uint64_t index = 0;
     const enum events_progress verdict = event_position_advance(p, result);
     if (verdict == EVENTS_ASK_AGAIN)
         return true;
     cJSON_ArrayForEach(event, field_get(result, "events"))
     {
+        if (index++ < skipped)
+            continue;
         if (req->is_json)
             ctl_print_json_line(event);
         else
             ctl_print_event(stdout, event);
     }
+    if (is_cut && !req->is_follow)
+        ctl_hint_earlier_events(req, index - skipped);
     return verdict == EVENTS_MORE;
 }
 
@@ -136,6 +194,8 @@ int ctl_events(const struct ctl_request *req)
         cJSON *result = NULL;
         if (p.is_known)
             snprintf(params, sizeof params, "[%" PRIu64 "," EVENT_PAGE_LIMIT "]", p.last);
+        else if (req->has_since_time)
+            snprintf(params, sizeof params, "[null," EVENT_PAGE_LIMIT "]");
         else if (req->since != NULL)
             snprintf(params, sizeof params, "[%.20s,%.20s]", req->since,
                      req->limit != NULL ? req->limit : EVENT_PAGE_LIMIT);
@@ -150,6 +210,8 @@ int ctl_events(const struct ctl_request *req)
             return CTL_REFUSED;
         if (has_more && req->since != NULL && req->limit == NULL)
             continue;
+        if (has_more && !req->is_follow && !req->is_json)
+            fprintf(stderr, "conductorctl: later events are left out. Continue with --since %" PRIu64 "\n", p.last);
         if (!req->is_follow)
             return CTL_OK;
         ctl_sleep_ms(is_lost ? RECONNECT_PERIOD_MS : FOLLOW_PERIOD_MS);

@@ -45,6 +45,21 @@ bool cause_is_failure(const struct cause *cause)
            (cause->state.reason == LEADER_NOT_READY && cause->state.detail == READY_NODE_DOWN);
 }
 
+bool cause_is_planned(const struct cause *cause)
+{
+    switch (cause->state.reason) {
+    case LEADER_REQUESTED:
+    case LEADER_STOPS_OP_NODE:
+    case LEADER_STOPS:
+    case LEADER_OUTRANKED:
+        return true;
+    case LEADER_NOT_READY:
+        return cause->state.detail == READY_DRAINED || cause->state.detail == READY_PAUSED;
+    default:
+        return cause->election == ELECTION_FIRST;
+    }
+}
+
 enum leader_reason cause_of_attempt(enum attempt_result result)
 {
     switch (result) {

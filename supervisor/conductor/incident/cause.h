@@ -30,5 +30,7 @@ const char *cause_name(const struct cause *cause);
 void cause_describe(const struct cause *cause, char ret[CAUSE_TEXT_SIZE]);
 /* Returns whether an election had this cause because the leader or one of its clients crashed or hung. */
 bool cause_is_failure(const struct cause *cause);
+/* Returns whether an operator or the start of the cluster was the cause, so that nothing has gone wrong. */
+bool cause_is_planned(const struct cause *cause);
 
 #endif

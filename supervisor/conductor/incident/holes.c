@@ -50,14 +50,29 @@ void holes_on_takeover(struct holes *h, uint64_t first, uint64_t last, bool foll
     holes_on_replay(h, last, last, follows_failure);
 }
 
+void holes_on_old_blocks(struct holes *h, uint64_t first, uint64_t last)
+{
+    if (h->too_old == 0 || first > h->too_old + 1)
+        h->report.missed = first;
+    h->too_old = last;
+}
+
 void holes_on_rewind(struct holes *h, uint64_t number)
 {
     *h = (struct holes){.report.judged = number, .unsure = number + 1};
 }
 
-static bool has_received(const struct hole_report *r, uint64_t number)
+/* Returns the lowest block from `number` on that the reports show as received, or 0. `known` is an earlier result. */
+static uint64_t find_received(const struct holes *h, const struct hole_report *others, unsigned count, uint64_t number,
+                              uint64_t known)
 {
-    return r->first_received <= number && number <= r->last_received;
+    for (unsigned i = 0; i <= count; i++) {
+        const struct hole_report *r = i < count ? &others[i] : &h->report;
+        const uint64_t lowest = max_u64(r->first_received, number);
+        if (r->last_received >= number && (known == 0 || lowest < known))
+            known = lowest;
+    }
+    return known;
 }
 
 /* A number above the consensus head is ignored, because it comes from a member that has not yet applied a rewind. */
@@ -67,11 +82,24 @@ static void note_suspect(struct holes *h, uint64_t missed, uint64_t head, uint64
         return;
     h->suspect = missed;
     h->suspect_ns = now_ns;
+    h->received = 0;
 }
 
-uint64_t holes_judge(struct holes *h, const struct hole_report *others, unsigned count, uint64_t head, bool leads,
-                     uint64_t now_ns)
+/* The member that has confirmed a hole also reports its end, even if it no longer leads. */
+static struct hole follow_open_hole(struct holes *h, const struct hole_report *others, unsigned count)
 {
+    const uint64_t first = h->open;
+    const uint64_t received = first != 0 ? find_received(h, others, count, first + 1, 0) : 0;
+    if (received == 0)
+        return (struct hole){0};
+    h->open = 0;
+    return (struct hole){first, received - 1};
+}
+
+struct hole_news holes_judge(struct holes *h, const struct hole_report *others, unsigned count, uint64_t head,
+                             bool leads, uint64_t now_ns)
+{
+    struct hole_news news = {.ended = follow_open_hole(h, others, count)};
     for (const struct hole_report *r = others; r < others + count; r++)
         if (r->judged <= head)
             h->report.judged = max_u64(h->report.judged, r->judged);
@@ -80,12 +108,20 @@ uint64_t holes_judge(struct holes *h, const struct hole_report *others, unsigned
     note_suspect(h, h->report.missed, head, now_ns);
     for (const struct hole_report *r = others; r < others + count; r++)
         note_suspect(h, r->missed, head, now_ns);
-    if (!leads || h->suspect == 0 || now_ns < h->suspect_ns + LIMIT_LAST_GOSSIP_MS * MS_NS)
-        return 0;
+    if (h->suspect == 0)
+        return news;
+    h->received = find_received(h, others, count, h->suspect, h->received);
+    if (!leads || now_ns < h->suspect_ns + LIMIT_LAST_GOSSIP_MS * MS_NS)
+        return news;
 
-    bool is_received = has_received(&h->report, h->suspect);
-    for (const struct hole_report *r = others; r < others + count; r++)
-        is_received = is_received || has_received(r, h->suspect);
     h->report.judged = h->suspect;
-    return is_received ? 0 : h->suspect;
+    /* While a hole is open, nobody has received anything, so a further missed block belongs to it. */
+    if (h->received == h->suspect || h->open != 0)
+        return news;
+    news.found = (struct hole){h->suspect, h->received != 0 ? h->received - 1 : 0};
+    if (news.found.last == 0)
+        h->open = h->suspect;
+    else
+        h->report.judged = news.found.last;
+    return news;
 }

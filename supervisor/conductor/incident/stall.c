@@ -163,8 +163,13 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     }
 
     const bool is_seen = is_own || before.basis == STALL_BASIS_SEEN || (has_applied_log && !is_inherited);
+    /* A follower can learn of its leader's last commit only through its own election, long after the block. */
+    const int64_t expected_ms = before.since_ms + in->block_time_ms;
+    const bool is_learned_late = is_inherited && before.basis == STALL_BASIS_SEEN && !before.follows_halt &&
+                                 in->head.number == before.head.number + 1 && expected_ms < in->head_changed_ms &&
+                                 !is_stall_at(&before, in, in->now_ms);
     begin_gap(s, (struct gap){.head = in->head,
-                              .since_ms = in->head_changed_ms,
+                              .since_ms = is_learned_late ? expected_ms : in->head_changed_ms,
                               .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
     if (!is_inherited)
         s->block_term = in->term;
@@ -172,6 +177,8 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     /* A sequencer that catches up commits several blocks between two inputs. Only the time of the last is known, and
      * the first came soon after the previous input. */
     const int64_t ended_ms = in->head.number > before.head.number + 1 ? s->updated_ms : in->head_changed_ms;
+    s->ended = before;
+    s->ended_length_ms = ended_ms - before.since_ms;
     if (!is_own || !is_stall_at(&before, in, ended_ms))
         return (struct stall_result){0};
     if (!was_announced && is_repetition(s, in, ended_ms - before.since_ms))

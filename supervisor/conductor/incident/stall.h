@@ -26,6 +26,8 @@ struct gap {
 
 struct stall {
     struct gap gap;
+    struct gap ended; /* The gap before the last block, and its length. */
+    int64_t ended_length_ms;
     bool is_blind;       /* This node has missed part of the gap, so it takes the cause from the other members. */
     bool is_announced;   /* STALL_CONTINUES was returned for this head. */
     uint64_t block_term; /* The term of the leader that built the last block. */

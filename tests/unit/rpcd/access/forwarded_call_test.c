@@ -10,7 +10,8 @@
 #define NOW_MS UINT64_C(1800000000000)
 #define CALL "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_pause\"}"
 
-static const struct forwarded_call PAUSE = {"b", ACCESS_ALL, "a \"b\"", NOW_MS, 7, {CALL, sizeof CALL - 1}, false};
+static const struct forwarded_call PAUSE = {
+    "b", ACCESS_ALL, "a \"b\"", "pause --all", NOW_MS, 7, {CALL, sizeof CALL - 1}, false};
 static uint8_t data[CALL_REQUEST_MAX_BYTES];
 
 /* Each letter is a secret. */
@@ -74,6 +75,7 @@ static void a_member_with_secrets_requires_a_matching_signature(void **state)
         }
         assert_null(problem);
         assert_string_equal(got.who, PAUSE.who);
+        assert_string_equal(got.command, PAUSE.command);
         assert_true(got.access == ACCESS_ALL && got.nonce == 7 && json_span_is(got.call, CALL));
     }
 }

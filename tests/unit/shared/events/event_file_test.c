@@ -18,7 +18,7 @@
 
 #define WAIT_MS 20000
 
-static char dir[64], path[96];
+static char dir[64], storage[80], path[96];
 static unsigned warnings;
 
 static void count_warnings(void *ctx, const char *line, size_t len)
@@ -38,7 +38,8 @@ static int setup(void **state)
     warnings = 0;
     snprintf(dir, sizeof dir, "event-file-XXXXXX");
     assert_non_null(mkdtemp(dir));
-    snprintf(path, sizeof path, "%s/test.events", dir);
+    snprintf(storage, sizeof storage, "%s/test", dir);
+    snprintf(path, sizeof path, "%s.events", storage);
     return 0;
 }
 
@@ -115,7 +116,7 @@ static void expect(const struct recorder *rec, uint64_t newest, uint32_t run, ui
 
 static void records_reach_the_file_at_once_and_the_next_run(void **state)
 {
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     struct event_file *copy;
     struct stat st;
     (void)state;
@@ -132,7 +133,7 @@ static void records_reach_the_file_at_once_and_the_next_run(void **state)
     wait_for_slot(3, 3);
     /* Consensus is killed (here: left alone), the supervisor too: a new one knows all of it. */
     recorder_free(rec);
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, 3, 2, 4);
     assert_string_equal(recorder_describe_previous_run(rec), "the previous run did not shut down cleanly");
     event_file_stop(copy);
@@ -144,7 +145,7 @@ static void records_reach_the_file_at_once_and_the_next_run(void **state)
     assert_true(slot_is(4, 4));
     assert_true(slot_is(5, 0));
     recorder_free(rec);
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, 6, 3, 7);
     assert_string_equal(recorder_describe_previous_run(rec), "the previous run shut down cleanly");
     recorder_free(rec);
@@ -153,7 +154,7 @@ static void records_reach_the_file_at_once_and_the_next_run(void **state)
 
 static void a_tool_leaves_its_event_while_the_server_is_stopped(void **state)
 {
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     struct event_file *copy = event_file_start(recorder_fd(rec), path);
     char storage_dir[128];
     struct event_record r;
@@ -168,7 +169,7 @@ static void a_tool_leaves_its_event_while_the_server_is_stopped(void **state)
     snprintf(storage_dir, sizeof storage_dir, "%s/test///", dir);
     event_file_append(storage_dir, &r);
     assert_true(slot_is(3, 33));
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, 3, 3, 4);
     assert_string_equal(recorder_describe_previous_run(rec), "the previous run shut down cleanly");
     struct event_reader *reader = reader_of(rec);
@@ -181,7 +182,7 @@ static void a_tool_leaves_its_event_while_the_server_is_stopped(void **state)
 static void a_restarted_consensus_catches_up_over_more_than_a_round(void **state)
 {
     uint64_t total = 2 * EVENT_SLOTS + 5;
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     struct event_file *copy = event_file_start(recorder_fd(rec), path);
     (void)state;
     put(rec, 1);
@@ -193,14 +194,14 @@ static void a_restarted_consensus_catches_up_over_more_than_a_round(void **state
     for (uint64_t i = total - EVENT_SLOTS + 1; i <= total; i++)
         assert_true(slot_is(i, i));
     recorder_free(rec);
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, total, 2, total + 1);
     recorder_free(rec);
 }
 
 static void torn_and_foreign_slots_are_repaired(void **state)
 {
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     struct event_file *copy = event_file_start(recorder_fd(rec), path);
     static const char zeros[EVENT_RECORD_BYTES / 2];
     struct event_record foreign;
@@ -211,7 +212,7 @@ static void torn_and_foreign_slots_are_repaired(void **state)
     recorder_free(rec);
     /* A power failure in the middle of record 6, and a record from a future that was lost. */
     overwrite((uint64_t)6 * EVENT_RECORD_BYTES + sizeof zeros, zeros, sizeof zeros);
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, 5, 2, 6);
     memset(&foreign, 0, sizeof foreign);
     foreign.sequence = 900;
@@ -222,21 +223,21 @@ static void torn_and_foreign_slots_are_repaired(void **state)
     event_file_stop(copy);
     recorder_free(rec);
     assert_true(slot_is(6, 60));
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, 6, 3, 7);
     recorder_free(rec);
 }
 
 static void a_damaged_file_is_replaced(void **state)
 {
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     struct event_file *copy = event_file_start(recorder_fd(rec), path);
     (void)state;
     put(rec, 1);
     event_file_stop(copy);
     recorder_free(rec);
     overwrite(0, "garbage", 7);
-    rec = recorder_new(path); /* begins anew, and says so */
+    rec = recorder_new(storage); /* begins anew, and says so */
     assert_int_equal(warnings, 1);
     expect(rec, 0, 1, 1);
     put(rec, 10);
@@ -244,7 +245,7 @@ static void a_damaged_file_is_replaced(void **state)
     event_file_stop(copy);
     assert_true(slot_is(1, 10));
     recorder_free(rec);
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     expect(rec, 1, 2, 2);
     recorder_free(rec);
     assert_int_equal(warnings, 1);
@@ -254,7 +255,7 @@ static void the_file_of_a_later_release_is_kept(void **state)
 {
     enum { AT_VERSION = 8, AT_CHECKSUM = EVENT_RECORD_BYTES - 4 };
     uint8_t header[EVENT_RECORD_BYTES];
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     (void)state;
     put(rec, 1);
     event_file_stop(event_file_start(recorder_fd(rec), path));
@@ -264,7 +265,7 @@ static void the_file_of_a_later_release_is_kept(void **state)
     const uint32_t checksum = crc32c(0, header, AT_CHECKSUM);
     memcpy(header + AT_CHECKSUM, &checksum, sizeof checksum);
     overwrite(0, header, sizeof header);
-    rec = recorder_new(path);
+    rec = recorder_new(storage);
     put(rec, 10);
     event_file_stop(event_file_start(recorder_fd(rec), path));
     recorder_free(rec);
@@ -278,7 +279,7 @@ static void without_a_file_events_stay_in_memory_with_one_warning(void **state)
     uint64_t end_ms = clock_mono_ms() + WAIT_MS;
     (void)state;
     assert_int_equal(mkdir(path, 0700), 0); /* something that root cannot open for writing either */
-    struct recorder *rec = recorder_new(path);
+    struct recorder *rec = recorder_new(storage);
     struct event_reader *reader = reader_of(rec);
     warnings = 0;
     struct event_file *copy = event_file_start(recorder_fd(rec), path);

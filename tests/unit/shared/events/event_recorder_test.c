@@ -15,7 +15,7 @@ static struct event_reader *reader;
 static int setup(void **state)
 {
     (void)state;
-    rec = recorder_new("there-is-no-such-file.events");
+    rec = recorder_new("there-is-no-such-directory");
     assert_non_null(rec);
     reader = event_reader_open(recorder_fd(rec));
     assert_non_null(reader);
@@ -127,10 +127,29 @@ static void short_stalls_do_not_hide_a_long_one(void **state)
     assert_int_equal(newest().duration_us, 40000000);
 }
 
+/* One signature in ten fails, while op-node is restarted again and again. */
+static void no_hole_is_left_out_or_pushed_out(void **state)
+{
+    struct event_reader *history = event_reader_open(recorder_history_fd(rec));
+    struct event_record r;
+    (void)state;
+    put(0, RECORDED_STARTED, "a", "", 0);
+    for (uint64_t i = 1; i <= 30; i++)
+        recorder_put(rec, i * 10 * SECOND_NS, &(struct event_record){.kind = RECORDED_HOLE, .count = i * 10});
+    assert_int_equal(event_reader_newest(reader), 31);
+    for (int32_t i = 0; i < 5000; i++)
+        put(400 * SECOND_NS, i % 2 == 0 ? RECORDED_PROCESS_DOWN : RECORDED_STARTED, "op-node", "", i);
+    assert_int_equal(event_reader_newest(history), 31);
+    assert_int_equal(event_reader_get(history, 1, &r), 0);
+    assert_true(r.kind == RECORDED_STARTED && r.code == 1);
+    event_reader_close(history);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(short_stalls_do_not_hide_a_long_one, setup, teardown),
+        cmocka_unit_test_setup_teardown(no_hole_is_left_out_or_pushed_out, setup, teardown),
         cmocka_unit_test_setup_teardown(records_are_stamped, setup, teardown),
         cmocka_unit_test_setup_teardown(a_loop_does_not_push_its_cause_out, setup, teardown),
         cmocka_unit_test_setup_teardown(different_events_are_counted_separately, setup, teardown),

@@ -26,7 +26,7 @@ static uint64_t judge(struct holes *leader, const struct holes *a, const struct 
     const struct hole_report others[] = {a->report, b->report};
     uint64_t found = 0;
     for (uint64_t now_ns = SECOND_NS; now_ns < 10 * SECOND_NS; now_ns += SECOND_NS / 10) {
-        const uint64_t number = holes_judge(leader, others, 2, HEAD, true, now_ns);
+        const uint64_t number = holes_judge(leader, others, 2, HEAD, true, now_ns).found.first;
         assert_true(number == 0 || found == 0);
         found += number;
     }
@@ -58,8 +58,8 @@ static void a_slow_report_still_disproves_a_hole(void **state)
     (void)state;
     holes_on_replay(&a, 100, 100, true);
     const struct hole_report early[] = {a.report, b.report};
-    assert_int_equal(holes_judge(&leader, early, 2, HEAD, true, 0), 0);
-    assert_int_equal(holes_judge(&leader, early, 2, HEAD, true, SECOND_NS), 0);
+    assert_int_equal(holes_judge(&leader, early, 2, HEAD, true, 0).found.first, 0);
+    assert_int_equal(holes_judge(&leader, early, 2, HEAD, true, SECOND_NS).found.first, 0);
     holes_on_head(&b, 101);
     assert_int_equal(judge(&leader, &a, &b), 0);
 }
@@ -135,9 +135,9 @@ static void a_new_leader_counts_only_what_its_predecessor_has_not(void **state)
     struct holes first = {0}, second = {0}, third = {0}, a = following_up_to(99), nobody = {0};
     (void)state;
     holes_on_replay(&a, 100, 100, true);
-    assert_int_equal(holes_judge(&first, &a.report, 1, HEAD, true, 0), 0);
+    assert_int_equal(holes_judge(&first, &a.report, 1, HEAD, true, 0).found.first, 0);
     assert_int_equal(judge(&second, &a, &first), 100);
-    assert_int_equal(holes_judge(&a, &second.report, 1, HEAD, false, 0), 0);
+    assert_int_equal(holes_judge(&a, &second.report, 1, HEAD, false, 0).found.first, 0);
     assert_int_equal(judge(&third, &a, &nobody), 0);
 }
 
@@ -155,6 +155,58 @@ static void a_height_can_be_a_hole_again_after_a_rewind(void **state)
     assert_int_equal(judge(&leader, &a, &nobody), 100);
 }
 
+static struct hole_news judge_once(struct holes *leader, const struct holes *a, bool leads, uint64_t now_s)
+{
+    return holes_judge(leader, &a->report, 1, HEAD, leads, now_s * SECOND_NS);
+}
+
+static void a_hole_ends_before_the_next_received_block(void **state)
+{
+    struct holes leader = {0}, a = following_up_to(99);
+    (void)state;
+    holes_on_replay(&a, 100, 103, true);
+    holes_on_head(&a, 105);
+    (void)judge_once(&leader, &a, true, 1);
+    const struct hole whole = judge_once(&leader, &a, true, 5).found;
+    assert_true(whole.first == 100 && whole.last == 103);
+
+    holes_on_replay(&a, 106, 107, true);
+    (void)judge_once(&leader, &a, true, 6);
+    const struct hole open = judge_once(&leader, &a, true, 9).found;
+    assert_true(open.first == 106 && open.last == 0);
+    holes_on_replay(&a, 108, 120, true);
+    assert_int_equal(judge_once(&leader, &a, true, 20).ended.first, 0);
+    holes_on_head(&a, 121);
+    const struct hole ended = judge_once(&leader, &a, false, 21).ended;
+    assert_true(ended.first == 106 && ended.last == 120);
+    assert_int_equal(judge_once(&leader, &a, false, 22).ended.first, 0);
+}
+
+/* The report of `b` no longer shows block 100 when the leader judges it. */
+static void a_later_replay_does_not_hide_a_received_block(void **state)
+{
+    struct holes leader = {0}, a = following_up_to(99), b = following_up_to(100);
+    (void)state;
+    holes_on_replay(&a, 100, 100, true);
+    const struct hole_report early[] = {a.report, b.report};
+    (void)holes_judge(&leader, early, 2, HEAD, true, 0);
+    holes_on_replay(&b, 101, 101, false);
+    holes_on_head(&b, 103);
+    assert_int_equal(judge(&leader, &a, &b), 0);
+}
+
+static void blocks_that_are_too_old_are_a_hole_unless_received(void **state)
+{
+    struct holes leader = {0}, slow = following_up_to(99), lenient = following_up_to(110), nobody = {0};
+    (void)state;
+    holes_on_replay(&slow, 100, 108, false);
+    holes_on_old_blocks(&leader, 100, 102);
+    holes_on_old_blocks(&leader, 103, 108);
+    struct holes same = leader;
+    assert_int_equal(judge(&leader, &slow, &nobody), 100);
+    assert_int_equal(judge(&same, &slow, &lenient), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +221,9 @@ int main(void)
         cmocka_unit_test(a_successor_that_was_behind_finds_the_last_block),
         cmocka_unit_test(a_new_leader_counts_only_what_its_predecessor_has_not),
         cmocka_unit_test(a_height_can_be_a_hole_again_after_a_rewind),
+        cmocka_unit_test(a_hole_ends_before_the_next_received_block),
+        cmocka_unit_test(a_later_replay_does_not_hide_a_received_block),
+        cmocka_unit_test(blocks_that_are_too_old_are_a_hole_unless_received),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,31 @@
+#include "supervisor/conductor/incident/builder.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void note_leader(struct builder *b, uint64_t term, const char *leader)
+{
+    /* Terms start again when the node joins another cluster. */
+    if (term < b->leaders[0].term)
+        *b = (struct builder){0};
+    if (term == b->leaders[0].term)
+        return;
+    memmove(b->leaders + 1, b->leaders, sizeof b->leaders - sizeof b->leaders[0]);
+    b->leaders[0].term = term;
+    snprintf(b->leaders[0].name, sizeof b->leaders[0].name, "%s", leader);
+}
+
+bool builder_update(struct builder *b, uint64_t term, const char *leader, uint64_t built_term, const char *self)
+{
+    if (*leader != '\0')
+        note_leader(b, term, leader);
+    /* A restarted consensus worker passes through old terms while it applies its log. */
+    if (built_term <= b->current.term)
+        return false;
+    b->previous = b->current;
+    b->current = (struct term_leader){.term = built_term};
+    for (const struct term_leader *l = b->leaders; l < b->leaders + BUILDER_TERMS; l++)
+        if (l->term == built_term)
+            b->current = *l;
+    return strcmp(b->current.name, self) == 0 && strcmp(b->previous.name, self) != 0;
+}

@@ -1,0 +1,204 @@
+"""`conductorctl history` against what the simulated op-nodes have written to their journals (docs/history.md)."""
+import itertools
+import json
+import os
+import random
+import shutil
+import signal
+import time
+
+import pytest
+
+from blocks import replaced, wait_acknowledged
+from scene import cl, scenario, variants, wall_ms
+
+BLOCK_MS = 500
+# The successor of a failed leader cannot tell whether the last block was acknowledged, so it may count from
+# the one before.
+TOLERANCE_MS = BLOCK_MS + 200
+UNBATCHED = ["--l1-block-time-ms=1000", "--sim=safe_after_blocks=2000"]
+
+
+def history(node, *words):
+    return json.loads(node.ctl("history", "--json", *words))
+
+
+def lines_of(answer, *kinds):
+    return [line for line in answer["lines"] if line["kind"] in kinds]
+
+
+def transfer(s, lead):
+    lead.ctl("transfer")
+
+
+def crash_op_node(s, lead):
+    lead.kill_child("op-node")
+    wait_acknowledged(s)
+
+
+def crash_leader(s, lead):
+    lead.kill_tree()
+    s.c.wait_sequencer(30, not_this=lead)
+    s.start(lead)
+
+
+def freeze(*nodes, seconds):
+    for node in nodes:
+        node.kill_tree(signal.SIGSTOP)
+    time.sleep(seconds)
+    for node in nodes:
+        node.kill_tree(signal.SIGCONT)
+
+
+def freeze_leader(s, lead):
+    freeze(lead, seconds=3)
+
+
+def lose_quorum(s, lead):
+    freeze(lead, s.others(lead)[0], seconds=6)
+
+
+def stop_building(s, lead):
+    s.switch_all(freeze_head=1)
+    time.sleep(2)
+    s.switch_all(freeze_head=0)
+
+
+def halt_without_a_follower(s, lead):
+    """The follower records the halt and its end much later, when it catches up."""
+    follower = s.others(lead)[0]
+    follower.stop()
+    lead.ctl("halt", "--yes", "--reason", "a drill")
+    time.sleep(2)
+    lead.ctl("resume")
+    s.start(follower)
+
+
+def reorg_l1(s, lead):
+    before = len(lead.rewinds())
+    s.c.reorg_l1(2)
+    cl.wait_for(lambda: len(lead.rewinds()) > before, 30, "the rewind")
+
+
+FAULTS = [transfer, crash_op_node, crash_leader, freeze_leader, lose_quorum, stop_building, halt_without_a_follower,
+          reorg_l1]
+
+
+def compare_gaps(answer, blocks):
+    gaps = [line for line in lines_of(answer, "change", "stall", "halt") if line["gap_ms"]]
+    real = [(a["t"], b["t"]) for a, b in itertools.pairwise(blocks)]
+    for begin, end in real:
+        inside = [line for line in gaps if begin < line["begin_ms"] + line["gap_ms"] / 2 < end]
+        # A halt is timed from its beginning to its end, which lie between the blocks.
+        tolerance_ms = TOLERANCE_MS + (BLOCK_MS if any(line["kind"] == "halt" for line in inside) else 0)
+        if end - begin > 2 * BLOCK_MS + TOLERANCE_MS or any(line["kind"] == "change" for line in inside):
+            print(f"  gap of {end - begin:.0f} ms, recorded as {[line['gap_ms'] for line in inside]}")
+            assert abs(sum(line["gap_ms"] for line in inside) - (end - begin)) < tolerance_ms, (end - begin, inside)
+    for line in gaps:
+        assert any(end - begin > line["gap_ms"] - TOLERANCE_MS and begin < line["end_ms"] and end > line["begin_ms"]
+                   for begin, end in real), f"the journals have no such gap: {line}"
+
+
+def compare_with_journals(s):
+    answer = history(s.c.nodes[0])
+    blocks = s.c.journal_events("acknowledged")
+    print(s.c.nodes[0].ctl("history"))
+    assert answer["complete"] and not answer["missing"], answer["missing"]
+    compare_gaps(answer, blocks)
+
+    changes = lines_of(answer, "change")
+    builders = [next(group) for _, group in itertools.groupby(blocks, lambda block: block["node"])]
+    assert [(line["to"], line["first_block"]) for line in changes] == [(b["node"], b["number"]) for b in builders]
+    assert [line["from"] for line in changes[1:]] == [line["to"] for line in changes[:-1]]
+
+    lost = {number for line in answer["lines"] if line["blocks_lost"]
+            for number in range(line["first_block"], line["last_block"] + 1)}
+    assert sorted(lost) == replaced(s)
+    assert answer["verdict"] == "blocks_lost"
+    return answer
+
+
+def play_faults(s, faults):
+    s.wait_moving(8)
+    for fault in faults:
+        print(f"  {fault.__name__}")
+        fault(s, s.c.wait_sequencer(30))
+        wait_acknowledged(s)
+        s.wait_ready(*s.c.nodes, timeout=60)
+        time.sleep(1)  # A member that is killed loses the records of its last moment.
+    cl.wait_for(lambda: s.c.head() > replaced(s)[-1] + 2, 30, "the chain to pass the lost blocks")
+    answer = compare_with_journals(s)
+    assert len(lines_of(answer, "halt")) == faults.count(halt_without_a_follower)
+    assert sum(line["cause"] == "quorum_lost" for line in answer["lines"]) >= faults.count(lose_quorum)
+
+
+@pytest.mark.production_timing
+@scenario(block_time_ms=BLOCK_MS, sim=UNBATCHED)
+def history_agrees_with_the_journals(s):
+    play_faults(s, [transfer, crash_leader, lose_quorum, halt_without_a_follower, reorg_l1])
+
+
+@pytest.mark.nightly
+@pytest.mark.production_timing
+@scenario(block_time_ms=BLOCK_MS, sim=UNBATCHED)
+def history_agrees_after_twenty_faults(s):
+    seed = int(os.environ.get("SEED", random.randrange(10**6)))
+    print(f"  SEED={seed}")
+    chance = random.Random(seed)
+    faults = FAULTS + chance.choices(FAULTS, k=20 - len(FAULTS))
+    chance.shuffle(faults)
+    play_faults(s, faults)
+
+
+@variants(removed={}, wiped={})
+def history_names_missing_records(s):
+    first = s.c.wait_sequencer()
+    asked = s.others(first)[0]
+    first.ctl("transfer", asked.name)
+    s.wait_moving(2)
+    answer = history(asked, "--since", "12h")
+    assert answer["complete"] and answer["records_since_ms"] > answer["since_ms"]
+    assert "The records do not reach back to" in asked.ctl("history")
+
+    first.stop()
+    answer = history(asked)
+    assert [m["node"] for m in answer["missing"]] == [first.name] and answer["verdict"] != "harmless"
+    if s.name.endswith("removed"):
+        asked.ctl("remove", "--yes", first.name)
+        assert f"{first.name} has sequenced in this period, but is no longer a member" in asked.ctl("history")
+        return
+    shutil.rmtree(first.raft_dir)
+    s.start(first)
+    cl.wait_for(lambda: f"{first.name} has sequenced earlier, but has lost its records" in asked.ctl("history"), 20,
+                "the lost records to be named")
+
+
+@scenario(block_time_ms=1000)
+def routine_events_leave_the_history_alone(s):
+    lead = s.c.wait_sequencer()
+    lead.ctl("halt", "--yes", "--reason", "the first incident")
+    assert "THE CHAIN IS HALTED NOW" in lead.ctl("history")
+    lead.ctl("resume")
+    s.others(lead)[0].ctl("unpause", "--node", lead.name)
+    assert "(typed: conductorctl unpause)" in lead.ctl("timeline", "--since", "1m")
+
+    # Each refusal has another text, so none is left out as a repetition.
+    for number in range(1100):
+        with pytest.raises(cl.RpcError):
+            lead.call("conductor_transferLeaderToServer", f"nobody-{number}", "127.0.0.1:1")
+    for command in ("events", "timeline"):
+        assert "only the last 100 events are shown" in lead.ctl(command)
+        output = lead.ctl(command, "--since", "1h")
+        assert f"{lead.name} no longer has its events from before" in output and "nobody-1099" in output
+        assert "nobody" not in lead.ctl(command, "--since", "0s")
+        assert "needs an age such as" in lead.ctl(command, "--since", "yesterday", code=2)
+    assert "the first incident" not in lead.ctl("events", "--since", "1h")
+
+    since_ms = wall_ms()
+    for node in s.c.nodes:
+        node.stop()
+    for node in s.c.nodes:
+        s.start(node)
+    s.wait_ready(*s.c.nodes)
+    [halt] = lines_of(history(lead), "halt")
+    assert halt["why"] == "the first incident" and halt["end_ms"] < since_ms
