@@ -50,7 +50,10 @@ def roll(r, count=3):
 def delete(r, pods, volumes=()):
     if volumes:
         r.kubectl("delete", "pvc", "--wait=false", *(f"{volume}-{pod}" for volume in volumes for pod in pods))
-    r.kubectl("delete", "pod", *pods)
+    # kubectl's own wait can miss the deletion of a pod that the StatefulSet recreates at once, and then times out.
+    old = {p["metadata"]["uid"] for name, p in r.pods().items() if name in pods}
+    r.kubectl("delete", "pod", "--wait=false", *pods)
+    r.wait(lambda: require(not old & {p["metadata"]["uid"] for p in r.pods().values()}, "an old pod is left"), 240)
 
 
 def lead(r, pod):
