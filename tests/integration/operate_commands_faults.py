@@ -118,7 +118,7 @@ def one_hangs_then_two_are_down(c):
     assert text.count(": paused") == 2 and f"{third.name}: not reached" in text and "2 of 3" in text, text
     assert time.monotonic() - begin < 8
     third.kill_tree()
-    assert asked.ctl("resume", "--all", code=1).count(": resumed") == 2
+    assert asked.ctl("resume", "--all", code=1).count(": not paused") == 2
     assert {e["node"] for e in timeline(asked, code=1)} == {lead.name, asked.name}
     found = json.loads(asked.ctl("report", "-", "--json", code=1))["members"]
     assert [m["node"] for m in found if "error" in m] == [third.name] and sum("events" in m for m in found) == 2

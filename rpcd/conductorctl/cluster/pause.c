@@ -42,7 +42,7 @@ static int switch_all(const struct ctl_request *req, bool is_resume, long timeou
         survey_print_json(&s);
     for (unsigned i = 0; i < s.count && !req->is_json; i++)
         if (s.calls[i].failure == CALL_SUCCEEDED)
-            printf("%s: %s\n", s.names[i], is_resume ? "resumed" : "paused");
+            printf("%s: %s\n", s.names[i], is_resume ? "not paused" : "paused");
     code = survey_explain(&s, command);
     for (unsigned i = 0; i < s.count; i++)
         if (is_asked[i] && call_is_unanswered(&s.calls[i]))
