@@ -35,7 +35,7 @@ const struct ctl_option option_table[] = {
      "show every check and fix, as a pipe always gets them"},
     {"--watch", NULL, NULL, false, FIELD(is_watch), "status", "show a live full-screen view until you press q"},
     {"--since", NULL, "TIME", true, FIELD(since), "history, timeline, events",
-     "begin at an age such as 12h, or a date such as '2027-01-05 14:30'; for timeline and events, a bare number is "
+     "begin at an age such as 12h, or at a date, 'YYYY-MM-DD [HH:MM]'; for timeline and events, a bare number is "
      "the sequence number of an event of this node"},
     {"--limit", NULL, "N", false, FIELD(limit), "events, timeline",
      "show N events, at most 1000 (default: the last 100)"},
