@@ -129,7 +129,10 @@ def looking_back(c):
     assert [e["time_ms"] for e in events] == sorted(e["time_ms"] for e in events)
     assert any(e["subject"] == "pause" and e["node"] != asked.name and "alice" in e["by"] for e in events)
     assert len(timeline(asked, "--limit", "4")) == 4
-    assert asked.ctl("timeline", "--since", "2", "--limit", "3") == asked.ctl("events", "--since", "2", "--limit", "3")
+    own = asked.ctl("events", "--since", "2", "--limit", "3")
+    lines = asked.ctl("timeline", "--since", "2", "--limit", "3").splitlines(keepends=True)
+    assert "".join(line for line in lines if "a bare number selects the events of one node" not in line) == own
+    assert len(lines) == own.count("\n") + 1 and "later events are left out. Continue with --since 5" in own
     assert asked.ctl("timeline", "--limit", "1001", code=1).count("\n") == 1
     command = [c.bin_dir / "conductorctl", "--rpc", f"127.0.0.1:{asked.rpc_port}", "timeline", "-f", "--limit=1"]
     with subprocess.Popen(command, env={**os.environ, "OP_CONDUCTOR_RPC_JWT_SECRET": str(c.dir / "jwt.hex")}, bufsize=0,
