@@ -24,7 +24,8 @@ import catalog
 # A setting of Linux, a pattern for names, and a metric of op-conductor-mon.
 NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_errors_total", "syncmode.offset-el-safe",
             "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
-            "signer.tls.ca", "signer.tls.cert", "signer.tls.key", "rollup.interop-http", "safedb.path"}
+            "signer.tls.ca", "signer.tls.cert", "signer.tls.key", "rollup.interop-http", "safedb.path",
+            "conductor.rpc-timeout"}
 INDEXES = ("README.md", "docs/reference/README.md", "docs/internals/README.md")
 README_MAX_WORDS = 950
 NO_TROUBLE = {"ready", "witness", "nothing"}
