@@ -92,7 +92,7 @@ class PermanentLoss(Procedure):
 
     @step
     def unpause(self):
-        self.page.require(7, "A replica cannot sequence, so omit the last command there")
+        self.page.require(7, "If the chosen node is a replica, omit the last command")
         self.page.run(7, [self.main], "unpause", without="wait-ready" if self.main is self.replica else None)
 
     @step

@@ -63,7 +63,7 @@ class TemporaryLoss(WithoutQuorum):
         cl.wait_for(lambda: self.main.head() >= 0, 30, "op-node")
         if failed is not TemporaryLoss.start:
             return super().recover(failed)
-        self.page.require(3, "If op-node refuses, go to step 6 if `status` shows a leader, and otherwise to step 2")
+        self.page.require(3, "If there is a leader again, skip to step 6. If there is none, repeat steps 2 and 3")
         if not self.main.status()["leader"]["id"]:
             return super().recover(TemporaryLoss.bypass)
         self.return_lost_machines()
