@@ -202,7 +202,8 @@ void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)
         r->wall_ms = wall_ms;
     put_in_history(rec, *r);
     r->wall_ms = wall_ms;
-    const bool is_for_history_only = r->kind == RECORDED_STALL && strcmp(r->subject, "repeated") == 0;
+    const bool is_for_history_only =
+        r->kind == RECORDED_STALL && (strcmp(r->subject, "repeated") == 0 || strcmp(r->subject, "paused") == 0);
     if (!is_for_history_only && count_repeat(rec, now_ns, r))
         (void)event_ring_put(rec->ring, r);
 }

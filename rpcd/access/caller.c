@@ -38,6 +38,6 @@ void caller_copy_command(const char *claim, char ret[COMMAND_SIZE])
 {
     const size_t len = claim != NULL ? strnlen(claim, COMMAND_SIZE - 1) : 0;
     for (size_t i = 0; i < len; i++)
-        ret[i] = isalnum((unsigned char)claim[i]) || claim[i] == '-' || claim[i] == ' ' ? claim[i] : '_';
+        ret[i] = isalnum((unsigned char)claim[i]) || strchr("-. ", claim[i]) != NULL ? claim[i] : '_';
     ret[len] = '\0';
 }

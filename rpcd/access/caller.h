@@ -36,8 +36,8 @@ void caller_describe(const char *claim, const char *origin, char ret[WHO_SIZE]);
  * unprintable characters are replaced. If the result is too long, `who` is truncated and the member's name is
  * preserved. */
 void caller_describe_via(const char *who, const char *member, char ret[WHO_SIZE]);
-/* Copies the command that the caller claims to have typed, which may be NULL. Only letters, digits, hyphens and spaces
- * are kept, so that the claim cannot imitate another part of an event. */
+/* Copies the command that the caller claims to have typed, which may be NULL. Only letters, digits, hyphens, dots and
+ * spaces are kept, so that the claim cannot imitate another part of an event. */
 void caller_copy_command(const char *claim, char ret[COMMAND_SIZE]);
 
 #endif

@@ -149,7 +149,7 @@ void ctl_hint_secret(FILE *err);
 
 /* Writes the X-Conductor-User header, from which the conductor's event history gets the operator's name. */
 void ctl_format_user_header(char *ret, size_t size);
-/* Remembers the command that was typed, without its arguments, which may be secret. */
+/* Remembers the command that was typed and the member that it names. Other arguments may be secret. */
 void ctl_set_command(const struct ctl_request *req);
 /* Returns the X-Conductor-Command header, from which the conductor's events get that command, or NULL. */
 const char *ctl_command_header(void);

@@ -33,8 +33,12 @@ static char command_header[96];
 
 void ctl_set_command(const struct ctl_request *req)
 {
-    snprintf(command_header, sizeof command_header, "X-Conductor-Command: %s%s%s%s", req->command,
-             req->is_all ? " --all" : "", req->is_rolling ? " --rolling" : "", req->is_forced ? " --force" : "");
+    static const char PLAIN[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    /* A name with a line break would inject another header. */
+    const bool is_plain = req->member != NULL && req->member[strspn(req->member, PLAIN)] == '\0';
+    snprintf(command_header, sizeof command_header, "X-Conductor-Command: %s%s%s%s%s%s", req->command,
+             req->is_all ? " --all" : "", req->is_rolling ? " --rolling" : "", req->is_forced ? " --force" : "",
+             is_plain ? " " : "", is_plain ? req->member : "");
 }
 
 const char *ctl_command_header(void)

@@ -53,6 +53,12 @@ static bool parse_date(const char *text, time_t *ret_s)
     const char *rest = strspn(text, DIGITS) == 4 ? strptime(text, "%Y-%m-%d", &tm) : NULL;
     if (rest != NULL)
         rest = parse_time_of_day(rest, &tm);
+    /* conductorctl prints the name of the local time zone after a time. */
+    tzset();
+    if (rest != NULL && *rest == ' ' && (strcmp(rest + 1, tzname[0]) == 0 || strcmp(rest + 1, tzname[1]) == 0))
+        rest = "";
+    if (rest != NULL && strcmp(rest, " UTC") == 0)
+        rest = "Z";
     const bool has_zone = rest != NULL && *rest != '\0';
     if (has_zone)
         rest = strptime(rest, "%z", &zone);

@@ -175,6 +175,9 @@ static void describe_stall(const struct event_record *r, char *ret, size_t size)
     if (strcmp(r->subject, "ongoing") == 0)
         snprintf(ret, size, "this node has seen no block after %" PRIu64 " for %s so far%s%s", r->head.number, length,
                  COLON(r->text));
+    else if (strcmp(r->subject, "paused") == 0)
+        snprintf(ret, size, "the chain continued after block %" PRIu64 ", having stood for %s in all", r->head.number,
+                 length);
     else if (r->last_number > r->count)
         snprintf(ret, size, "the chain stalled %" PRIu32 " times from block %" PRIu64 " on, for up to %s%s%s",
                  r->repeats, r->count, length, COLON(r->text));

@@ -4,7 +4,7 @@
   const SVG = 'http://www.w3.org/2000/svg', PERIOD_MS = 400, TIMEOUT_MS = 3000, STEP_AFTER_MS = 700;
   const HISTORY_PERIOD_MS = 3000, HISTORY_LINES = 6;
   const byId = id => document.getElementById(id);
-  let self = '', last = null, commits = [], heads = [], headSeen = null, blockMs = 0, eventShown = -1, troubleMs = 0;
+  let self = '', last = null, commits = [], heads = [], headSeen = null, blockMs = 0, eventShown = -1, troubleMs = 0, historyAskedMs = 0;
 
   function make(tag, attributes, ...children) {
     const e = document.createElement(tag);
@@ -409,9 +409,10 @@
     const url = new URL(file, location.origin + location.pathname);
     return fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).then(response => response.json()).then(sanitize).catch(() => null);
   }
-  async function pollHistory() {
+  async function refreshHistory() {
+    if (Math.abs(Date.now() - historyAskedMs) < HISTORY_PERIOD_MS) return;
+    historyAskedMs = Date.now();
     const answers = await load('history.json');
-    setTimeout(pollHistory, HISTORY_PERIOD_MS);
     if (Array.isArray(answers)) showHistory(answers);
   }
   async function poll() {
@@ -430,7 +431,8 @@
     for (const part of document.querySelectorAll('main > [hidden]:not(.notice)')) part.hidden = false;
     show();
     showEvents(answer.events.events);
+    refreshHistory();
   }
-  poll().then(pollHistory);
+  poll();
   addEventListener('resize', () => { if (last && !document.querySelector('main.stale')) show(); });
 })();

@@ -49,7 +49,8 @@
  *   STALL         No block followed `head` for `duration_us`. `subject` is "ended", "halted" if a halt ended the stall,
  *                 or "ongoing". `text` is the cause, and `detail` the name of the cause. `code` is 1 if the duration
  *                 is estimated from the block's timestamp. Only the history has the subject "repeated", for one or
- *                 more stalls like the previous one (supervisor/conductor/incident/stall_series.h).
+ *                 more stalls like the previous one (supervisor/conductor/incident/stall_series.h), and the
+ *                 subject "paused", for the whole gap around a halt or pause.
  *   HOLE          No follower seems to have received the blocks from `count` to `last_number` by gossip. If the hole
  *                 has not ended yet, `last_number` is 0.
  *   HOLE_END      Such a hole has ended. The fields are those of HOLE.

@@ -255,12 +255,30 @@ static void record_stall(struct conductor *c, const struct stall_result *result)
              LOG_S("ended_by", result->news == STALL_ENDED_BY_HALT ? "halt" : "block"));
 }
 
+/* A halt is no stall, and neither is the pause with which members can start. But if all members were down for an hour
+ * before they started paused, users have waited for that hour, and no other record shows it. */
+static void record_whole_gap(struct conductor *c, int64_t block_time_ms)
+{
+    const struct stall *s = &c->incidents.stall;
+    const bool is_seen = s->whole_gap_ms != 0;
+    const int64_t length_ms = is_seen ? s->whole_gap_ms : (int64_t)incidents_find_block_age_ms(c, s->ended.head.number);
+    if (length_ms <= 2 * block_time_ms)
+        return;
+    struct event_record r = event_record_make(RECORDED_STALL, "paused", "the members were paused or down");
+    event_copy_text(r.detail, sizeof r.detail, "paused");
+    r.code = !is_seen;
+    r.head = s->ended.head;
+    r.duration_us = (uint64_t)length_ms * 1000;
+    events_put(c, &r);
+}
+
 /* Call this when the first block that this node has built has just become the consensus head. */
-static void record_change_of_sequencer(struct conductor *c)
+static void record_change_of_sequencer(struct conductor *c, bool ends_stall)
 {
     const struct incidents *in = &c->incidents;
     struct gap gap = in->stall.ended;
-    const bool is_measured = gap.basis != STALL_BASIS_NONE && gap.head.number != 0;
+    /* After a halt, the gap is counted only from the halt's end. */
+    const bool is_measured = gap.basis != STALL_BASIS_NONE && gap.head.number != 0 && (ends_stall || !gap.follows_halt);
     /* A gap has no cause if it was short, or if the election lies before it, as when the leader changed in a halt. */
     if (gap.cause.election == ELECTION_UNKNOWN && gap.cause.state.reason == LEADER_REASON_NONE)
         gap.cause = in->elected;
@@ -303,7 +321,9 @@ void incidents_record(struct conductor *c)
     if (cluster_is_led_here(k) && strcmp(c->incidents.last_leader, k->self_id) != 0)
         c->incidents.elected = in.election;
     if (builder_update(&c->incidents.builder, k->view.term, k->view.leader_id, k->view.built_term, k->self_id))
-        record_change_of_sequencer(c);
+        record_change_of_sequencer(c, result.news == STALL_ENDED_BY_BLOCK || result.news == STALL_REPEATED);
+    if (stall->has_continued)
+        record_whole_gap(c, in.block_time_ms);
     if (cluster_is_led_here(k) || cluster_is_led_elsewhere(k))
         memcpy(c->incidents.last_leader, k->last.leader_id, sizeof c->incidents.last_leader);
 }

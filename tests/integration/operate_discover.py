@@ -256,7 +256,7 @@ def test_described(clusters):
 
         rewind(d, c)
         shadow(d, clusters)
-        # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence. superseded.py
-        # checks the description of another cluster.
+        # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence and holes.
+        # superseded.py checks the description of another cluster.
         assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
-        assert set(d.types) - d.seen_types == {"Evidence", "OtherCluster"}, set(d.types) - d.seen_types
+        assert set(d.types) - d.seen_types == {"BlockRange", "Evidence", "OtherCluster"}, set(d.types) - d.seen_types

@@ -118,7 +118,7 @@ NOTE_LOOKS = f"""(() => {{
     const {{ fetch, setTimeout }} = window;
     window.shown = [];
     window.pauses = [];
-    window.fetch = (...all) => {{ shown.push([{LEADS}, {VERDICT}]); return fetch(...all); }};
+    window.fetch = (...all) => {{ if (String(all[0]).endsWith('/status.json')) shown.push([{LEADS}, {VERDICT}]); return fetch(...all); }};
     window.setTimeout = (then, ms) => {{ pauses.push(ms); return setTimeout(then, ms); }}; }})()"""
 
 

@@ -74,6 +74,18 @@ def halt_without_a_follower(s, lead):
     s.start(follower)
 
 
+def restart_all_paused(s, lead):
+    """Neither the outage nor the pause after it is a stall for the conductors, but users wait for both."""
+    for node in s.c.nodes:
+        node.kill_tree()
+    time.sleep(2)
+    for node in s.c.nodes:
+        node.start(False, [*s.flags, "--paused"])
+    s.c.wait_leader(30)
+    cl.wait_for(lambda: any(line["end_ms"] is None for line in history(lead)["lines"]), 20, "the outage in the history")
+    lead.ctl("resume", "--all")
+
+
 def reorg_l1(s, lead):
     before = len(lead.rewinds())
     s.c.reorg_l1(2)
@@ -81,7 +93,7 @@ def reorg_l1(s, lead):
 
 
 FAULTS = [transfer, crash_op_node, crash_leader, freeze_leader, lose_quorum, stop_building, halt_without_a_follower,
-          reorg_l1]
+          restart_all_paused, reorg_l1]
 
 
 def compare_gaps(answer, blocks):
@@ -89,13 +101,13 @@ def compare_gaps(answer, blocks):
     real = [(a["t"], b["t"]) for a, b in itertools.pairwise(blocks)]
     for begin, end in real:
         inside = [line for line in gaps if begin < line["begin_ms"] + line["gap_ms"] / 2 < end]
-        # A halt is timed from its beginning to its end, which lie between the blocks.
-        tolerance_ms = TOLERANCE_MS + (BLOCK_MS if any(line["kind"] == "halt" for line in inside) else 0)
+        # A block's timestamp has whole seconds.
+        tolerance_ms = TOLERANCE_MS + (1000 if any(line["gap_estimated"] for line in inside) else 0)
         if end - begin > 2 * BLOCK_MS + TOLERANCE_MS or any(line["kind"] == "change" for line in inside):
             print(f"  gap of {end - begin:.0f} ms, recorded as {[line['gap_ms'] for line in inside]}")
             assert abs(sum(line["gap_ms"] for line in inside) - (end - begin)) < tolerance_ms, (end - begin, inside)
     for line in gaps:
-        assert any(end - begin > line["gap_ms"] - TOLERANCE_MS and begin < line["end_ms"] and end > line["begin_ms"]
+        assert any(end - begin > line["gap_ms"] - TOLERANCE_MS - 1000 * line["gap_estimated"] and begin < line["end_ms"] and end > line["begin_ms"]
                    for begin, end in real), f"the journals have no such gap: {line}"
 
 
@@ -109,7 +121,8 @@ def compare_with_journals(s):
     changes = lines_of(answer, "change")
     builders = [next(group) for _, group in itertools.groupby(blocks, lambda block: block["node"])]
     assert [(line["to"], line["first_block"]) for line in changes] == [(b["node"], b["number"]) for b in builders]
-    assert [line["from"] for line in changes[1:]] == [line["to"] for line in changes[:-1]]
+    # After a restart of all members, nobody knows who built the last block.
+    assert all(after["from"] in (before["to"], None) for before, after in itertools.pairwise(changes))
 
     lost = {number for line in answer["lines"] if line["blocks_lost"]
             for number in range(line["first_block"], line["last_block"] + 1)}
@@ -128,6 +141,7 @@ def play_faults(s, faults):
         time.sleep(1)  # A member that is killed loses the records of its last moment.
     cl.wait_for(lambda: s.c.head() > replaced(s)[-1] + 2, 30, "the chain to pass the lost blocks")
     answer = compare_with_journals(s)
+    assert sum(not line["from"] for line in lines_of(answer, "change")) <= 1 + faults.count(restart_all_paused)
     assert len(lines_of(answer, "halt")) == faults.count(halt_without_a_follower)
     assert sum(line["cause"] == "quorum_lost" for line in answer["lines"]) >= faults.count(lose_quorum)
 
@@ -135,7 +149,7 @@ def play_faults(s, faults):
 @pytest.mark.production_timing
 @scenario(block_time_ms=BLOCK_MS, sim=UNBATCHED)
 def history_agrees_with_the_journals(s):
-    play_faults(s, [transfer, crash_leader, lose_quorum, halt_without_a_follower, reorg_l1])
+    play_faults(s, [transfer, crash_leader, lose_quorum, halt_without_a_follower, restart_all_paused, reorg_l1])
 
 
 @pytest.mark.nightly

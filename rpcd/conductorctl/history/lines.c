@@ -10,6 +10,8 @@
 
 /* The status can add a line for a stall and one for a halt. */
 #define LINES_FROM_STATUS 2
+/* A shorter rest of a gap is only the error of an estimate, because timestamps have whole seconds. */
+#define REMAINDER_MIN_MS 1000
 
 static bool has_text(const cJSON *event, const char *key, const char *text)
 {
@@ -58,6 +60,26 @@ static struct history_line *add_gap(struct history_lines *lines, enum line_kind 
     return line;
 }
 
+/* Takes a line for the whole time between two blocks, which is the newest line, and leaves it only the part that the
+ * other lines before the same block do not have. If one of those is a halt, the halt gets that part. */
+static void keep_remainder(struct history_lines *lines)
+{
+    struct history_line *whole = &lines->at[lines->count - 1], *halt = NULL;
+    for (struct history_line *l = lines->at; l < whole; l++) {
+        if (l->first != whole->first || l->end_ms < whole->begin_ms)
+            continue;
+        if (l->kind == LINE_HALT)
+            halt = l;
+        whole->gap_ms = saturating_sub(whole->gap_ms, l->gap_ms);
+    }
+    if (halt != NULL && !whole->is_ongoing) {
+        halt->gap_ms += whole->gap_ms;
+        halt->is_estimated = whole->is_estimated;
+    }
+    if ((halt != NULL && !whole->is_ongoing) || whole->gap_ms < REMAINDER_MIN_MS)
+        lines->count--;
+}
+
 static void add_stall(struct history_lines *lines, const cJSON *event)
 {
     struct history_line *line = add_gap(lines, LINE_STALL, event);
@@ -65,6 +87,8 @@ static void add_stall(struct history_lines *lines, const cJSON *event)
     line->stall_count = is_sum ? field_number(event, "repeats") : 1;
     line->first = (is_sum ? line->first : head_of(event)) + 1;
     line->last = is_sum ? line->last + 1 : 0;
+    if (has_text(event, "subject", "paused"))
+        keep_remainder(lines);
 }
 
 /* Handles a stall whose end nobody has recorded. Most such records come from a member that was merely cut off, but the
@@ -225,11 +249,25 @@ static void add_request(struct history_lines *lines, const cJSON *event)
 
 /* ---- what is still going on ---- */
 
+/* status->stall_ms is 0 while members are paused after their start, and at first on a witness, although no block comes.
+ * A node outside the cluster sees no blocks even if the chain continues. */
+static uint64_t find_current_stall_ms(const struct conductor_status *status)
+{
+    const bool is_member = status->member_count > 0 && member_find(status, status->node)->exists;
+    if (!is_member || status->halt.kind != HALT_NONE || status->shadow.mode != SHADOW_OFF)
+        return 0;
+    if (status->stall_ms != 0)
+        return status->stall_ms;
+    const uint64_t limit_ms = status->block_time_ms != 0 ? 2 * status->block_time_ms : LIMIT_NO_BLOCK_MS;
+    return status->head_unchanged_ms > limit_ms ? status->last_block_age_ms : 0;
+}
+
 static void add_present(struct history_lines *lines, const struct conductor_status *status, const cJSON *ongoing,
                         uint64_t now_ms)
 {
     struct history_line *halt = find_last(lines, LINE_HALT, NULL);
     const bool is_halted = status->halt.kind != HALT_NONE;
+    const uint64_t stall_ms = find_current_stall_ms(status);
     if (is_halted && (halt == NULL || !halt->is_ongoing)) {
         halt = add_line(lines, LINE_HALT, NULL);
         halt->begin_ms = status->halt.wall_ms;
@@ -244,16 +282,18 @@ static void add_present(struct history_lines *lines, const struct conductor_stat
         halt->end_ms = now_ms;
         halt->gap_ms = saturating_sub(now_ms, halt->begin_ms);
     }
-    if (status->stall_ms == 0)
+    if (stall_ms == 0)
         return;
     struct history_line *stall = add_gap(lines, LINE_STALL, ongoing);
     stall->node = status->node;
-    stall->begin_ms = saturating_sub(now_ms, status->stall_ms);
+    stall->begin_ms = saturating_sub(now_ms, stall_ms);
     stall->end_ms = now_ms;
-    stall->gap_ms = status->stall_ms;
+    stall->gap_ms = stall_ms;
     stall->first = status->consensus_head.number + 1;
     stall->stall_count = 1;
     stall->is_ongoing = true;
+    if (status->stall_ms == 0)
+        keep_remainder(lines);
 }
 
 static void add_event(struct history_lines *lines, const cJSON *events, const cJSON *event)
@@ -305,7 +345,7 @@ bool history_make_lines(cJSON *events, const struct conductor_status *status, ui
             continue;
         if (ongoing == NULL || head_of(ongoing) != head_of(event))
             ongoing = event;
-        if (head_of(event) != head || status->stall_ms == 0)
+        if (head_of(event) != head || find_current_stall_ms(status) == 0)
             add_stall_without_end(ret, event, ongoing);
     }
     add_present(ret, status, head_of(ongoing) == head ? ongoing : NULL, now_ms);

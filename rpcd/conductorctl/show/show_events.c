@@ -116,7 +116,8 @@ void ctl_hint_earlier_events(const struct ctl_request *req, uint64_t limit)
     if (req->is_json && !req->has_since_time)
         return;
     (void)fflush(stdout);
-    fprintf(stderr, "conductorctl: only the last %" PRIu64 " events are shown. %s\n", limit,
+    fprintf(stderr, "conductorctl: only the last %" PRIu64 " %s shown. %s\n", limit,
+            limit == 1 ? "event is" : "events are",
             req->has_since_time ? "Leave out --limit to see all"
                                 : "Use --since 12h for more, or conductorctl history for stalls and failovers");
 }

@@ -138,7 +138,7 @@ void cause_describe(const struct cause *cause, char ret[CAUSE_TEXT_SIZE])
         snprintf(ret, CAUSE_TEXT_SIZE, "the cluster's first election");
         return;
     case ELECTION_STARTUP:
-        snprintf(ret, CAUSE_TEXT_SIZE, "it had found no leader since its consensus worker started");
+        snprintf(ret, CAUSE_TEXT_SIZE, "it had just started, and found no leader");
         return;
     case ELECTION_TRANSFER:
         snprintf(ret, CAUSE_TEXT_SIZE, "%.64s transferred leadership%s%s", leader, colon, why);

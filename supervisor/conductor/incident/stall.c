@@ -179,6 +179,9 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     const int64_t ended_ms = in->head.number > before.head.number + 1 ? s->updated_ms : in->head_changed_ms;
     s->ended = before;
     s->ended_length_ms = ended_ms - before.since_ms;
+    s->has_continued = is_own && before.follows_halt && before.head.number != 0;
+    s->whole_gap_ms = s->block_ms != 0 ? ended_ms - s->block_ms : 0;
+    s->block_ms = is_own || (has_applied_log && !is_inherited) ? in->head_changed_ms : 0;
     if (!is_own || !is_stall_at(&before, in, ended_ms))
         return (struct stall_result){0};
     if (!was_announced && is_repetition(s, in, ended_ms - before.since_ms))
@@ -232,6 +235,7 @@ struct stall_result stall_update(struct stall *s, const struct stall_input *in)
         s->is_blind = true;
     if (!in->knows_leader)
         s->leaderless_ms = in->now_ms;
+    s->has_continued = false;
     /* A short stall can begin and end between two inputs, so it needs its cause before follow_head() ends it. */
     find_cause(s, in);
     struct stall_result result = follow_head(s, in);

@@ -28,6 +28,13 @@ struct stall {
     struct gap gap;
     struct gap ended; /* The gap before the last block, and its length. */
     int64_t ended_length_ms;
+    /* When the last block was committed, or 0 if this node has not seen that. Unlike gap.since_ms, it outlasts a halt.
+     */
+    int64_t block_ms;
+    /* This node has just built the first block after a halt or pause, and the whole time since the previous block, or
+     * 0 if it has not seen that block. Both hold only until the next stall_update(). */
+    bool has_continued;
+    int64_t whole_gap_ms;
     bool is_blind;       /* This node has missed part of the gap, so it takes the cause from the other members. */
     bool is_announced;   /* STALL_CONTINUES was returned for this head. */
     uint64_t block_term; /* The term of the leader that built the last block. */
