@@ -194,7 +194,7 @@ def routine_events_leave_the_history_alone(s):
     assert "THE CHAIN IS HALTED NOW" in lead.ctl("history")
     lead.ctl("resume")
     s.others(lead)[0].ctl("unpause", "--node", lead.name)
-    assert "(typed: conductorctl unpause)" in lead.ctl("timeline", "--since", "1m")
+    assert f"(typed: conductorctl unpause {lead.name})" in lead.ctl("timeline", "--since", "1m")
 
     # Each refusal has another text, so none is left out as a repetition.
     for number in range(1100):

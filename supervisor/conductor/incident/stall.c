@@ -154,8 +154,9 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     /* A rewind does not end a stall. Nor does the block that was in flight when the quorum was lost: the next leader
      * commits it, but its op-node may be far from building another. */
     const bool is_inherited = in->is_elected && !is_own;
-    const bool was_in_flight = is_inherited && in->election.election != ELECTION_TRANSFER &&
-                               (s->gap.lacked_quorum || is_stall_at(&s->gap, in, in->now_ms));
+    const bool was_overdue = is_stall_at(&before, in, in->now_ms - in->block_time_ms);
+    const bool follows_failure = is_inherited && in->election.election != ELECTION_TRANSFER;
+    const bool was_in_flight = follows_failure && (before.lacked_quorum || was_overdue);
     if (is_lower || was_in_flight) {
         s->gap.head = in->head;
         s->is_announced = false;
@@ -163,11 +164,11 @@ static struct stall_result follow_head(struct stall *s, const struct stall_input
     }
 
     const bool is_seen = is_own || before.basis == STALL_BASIS_SEEN || (has_applied_log && !is_inherited);
-    /* A follower can learn of its leader's last commit only through its own election, long after the block. */
+    /* A follower may learn of its leader's last commit only through its own election. That block most likely came on
+     * time, so the gap is counted from then. */
     const int64_t expected_ms = before.since_ms + in->block_time_ms;
-    const bool is_learned_late = is_inherited && before.basis == STALL_BASIS_SEEN && !before.follows_halt &&
-                                 in->head.number == before.head.number + 1 && expected_ms < in->head_changed_ms &&
-                                 !is_stall_at(&before, in, in->now_ms);
+    const bool is_learned_late = follows_failure && before.basis == STALL_BASIS_SEEN && !before.follows_halt &&
+                                 in->head.number == before.head.number + 1 && expected_ms < in->head_changed_ms;
     begin_gap(s, (struct gap){.head = in->head,
                               .since_ms = is_learned_late ? expected_ms : in->head_changed_ms,
                               .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});

@@ -156,6 +156,19 @@ static void the_last_block_before_a_transfer_ends_a_stall(void **state)
     assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
 }
 
+/* a has committed block 11 on time, and has frozen before its next heartbeat. */
+static void a_block_that_is_learned_late_counts_as_on_time(void **state)
+{
+    (void)state;
+    run_ms(2100);
+    lose_leader(ELECTION_SILENCE, LEADER_REASON_NONE);
+    win(11);
+    run_ms(100);
+    commit();
+    assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
+    assert_int_equal(s.ended_length_ms, 1200);
+}
+
 /* This node has learned of the last block late, so a transfers before the gap counts as a stall here. */
 static void a_successor_is_not_blamed_for_a_late_leader(void **state)
 {
@@ -400,6 +413,7 @@ int main(void)
         cmocka_unit_test_setup(the_block_in_flight_does_not_end_a_quorum_loss, follow),
         cmocka_unit_test_setup(a_witness_keeps_the_account_of_a_short_one, follow),
         cmocka_unit_test_setup(the_last_block_before_a_transfer_ends_a_stall, follow),
+        cmocka_unit_test_setup(a_block_that_is_learned_late_counts_as_on_time, follow),
         cmocka_unit_test_setup(a_successor_is_not_blamed_for_a_late_leader, follow),
         cmocka_unit_test_setup(a_member_that_missed_the_first_cause_learns_it, follow),
         cmocka_unit_test_setup(a_repair_is_not_the_cause, follow),
