@@ -113,9 +113,9 @@ UNCHECKED = {
     "restore": "blocks that were committed after the backup can be lost",
     "call": "bypasses the safety checks",
 }
-CHANGE_NO_CLUSTER = {"status", "leader", "active", "members", "events", "history", "timeline", "report", "settings", "payload",
-                     "flashblocks", "doctor", "bench-disk", "node logs", "discarded", "backup", "token", "pki init",
-                     "pki issue", "invite", "help"}
+CHANGE_NO_CLUSTER = {"status", "leader", "active", "members", "events", "history", "timeline", "report", "settings",
+                     "payload", "flashblocks", "doctor", "bench-disk", "node logs", "discarded", "backup", "token",
+                     "pki init", "pki issue", "invite", "help"}
 NEED_KUBERNETES = {"rollout guard", "rollout prepare"}  # tests/kubernetes plays these in degraded clusters.
 
 
