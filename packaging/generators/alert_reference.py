@@ -32,7 +32,7 @@ Planned work raises no fault alert. A state that an operator may have forgotten 
 | `node stop` without a drain | `OpConductorNodeStopped` after 30 minutes |
 | `pause` | `OpConductorPaused` after 30 minutes |
 | `stop` | `OpConductorStopped` after five minutes |
-| `halt` | `OpConductorHalted`, which is critical because users are affected, and in a long halt `OpConductorHaltKeepsBlocks` |
+| `halt` | `OpConductorHalted`, critical because users are affected, and in a long halt `OpConductorHaltKeepsBlocks` |
 
 `OpConductorNoSpare` fires whenever no voter has been able to take over for two minutes, even because of planned work.
 Witnesses, non-voters, and drained or paused nodes cannot take over.

@@ -107,7 +107,8 @@ def compare_gaps(answer, blocks):
             print(f"  gap of {end - begin:.0f} ms, recorded as {[line['gap_ms'] for line in inside]}")
             assert abs(sum(line["gap_ms"] for line in inside) - (end - begin)) < tolerance_ms, (end - begin, inside)
     for line in gaps:
-        assert any(end - begin > line["gap_ms"] - TOLERANCE_MS - 1000 * line["gap_estimated"] and begin < line["end_ms"] and end > line["begin_ms"]
+        least_ms = line["gap_ms"] - TOLERANCE_MS - (1000 if line["gap_estimated"] else 0)
+        assert any(end - begin > least_ms and begin < line["end_ms"] and end > line["begin_ms"]
                    for begin, end in real), f"the journals have no such gap: {line}"
 
 
