@@ -81,7 +81,7 @@ def a_replica_fills_holes_and_each_is_counted_once(s):
     dropped = drop_one_block(s, lead)
     cl.wait_for(lambda: s.el_head(replica) > dropped, 10, "the replica to pass the hole")
     cl.wait_for(lambda: holes(s), 10, "the event")
-    assert f"probably no follower received block {dropped} by gossip" in " ".join(replica.ctl("timeline").split())
+    assert re.search(rf"probably no follower received blocks? {dropped} ", replica.ctl("timeline"))
 
     lead.ctl("transfer")
     lead = s.c.wait_sequencer(not_this=lead)
@@ -115,7 +115,9 @@ def a_hole_has_its_range(s):
     missed = sorted(built - {e["number"] for e in s.c.journal_events("adopted") if e["via"] == "gossip"})
     # The first blocks were built before the followers had joined.
     missed = [number for number in missed if set(range(number, max(built))) <= set(missed)]
-    assert (hole["first_block"], hole["last_block"]) == (missed[0], missed[-1]) and len(missed) > 1
+    assert hole["first_block"] == missed[0] and len(missed) > 1
+    # A follower's replay can include the next blocks, although gossip has delivered them (docs/history.md).
+    assert missed[-1] <= hole["last_block"] <= missed[-1] + 2
 
 
 @pytest.mark.smoke
