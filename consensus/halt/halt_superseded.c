@@ -91,6 +91,11 @@ static void propose_halt(struct core *core, const struct other_cluster_report *o
         (void)core_propose_orders(core, &orders, &index, &term);
 }
 
+const struct other_cluster_report *halt_superseded_find(const struct core *core, const struct superseded_state *s)
+{
+    return superseded_find(&s->heard, own_height(core));
+}
+
 void halt_superseded_review(struct core *core, struct superseded_state *s)
 {
     read_members_reports(core, s);
@@ -103,7 +108,7 @@ void halt_superseded_review(struct core *core, struct superseded_state *s)
         superseded_dismiss_all(&s->heard);
     if (is_fresh && superseded_mark_stored(&s->heard))
         store_dismissals(core, s);
-    const struct other_cluster_report *other = superseded_find(&s->heard, own_height(core));
+    const struct other_cluster_report *other = halt_superseded_find(core, s);
     if (other != NULL && core_check_leader(core) == 0 && core_view(core).leader_ready)
         propose_halt(core, other);
 }

@@ -27,6 +27,8 @@ void halt_superseded_on_status_report(const struct core *core, struct superseded
 /* Proposes the halt if it is due. Call this in every iteration of the event loop, before the supervisor can learn that
  * this node has been elected. */
 void halt_superseded_review(struct core *core, struct superseded_state *s);
+/* Returns the cluster that has superseded this one, or NULL. A halt that is in force does not change the result. */
+const struct other_cluster_report *halt_superseded_find(const struct core *core, const struct superseded_state *s);
 /* Returns the other cluster to show in the status, or all zeros. */
 struct other_cluster_report halt_superseded_find_published(const struct core *core, const struct superseded_state *s);
 
