@@ -18,6 +18,7 @@ struct arguments {
     char *words[CTL_WORDS_MAX];
     unsigned count;
     bool is_given[CTL_OPTIONS_MAX]; /* Indexed by the row in option_table. */
+    bool has_short_help;
 };
 
 /* Records a usage error unless one is already recorded, and returns CTL_USAGE. Scanning continues after an error,
@@ -246,10 +247,12 @@ static const struct ctl_option *parse_option(char **argv, int argc, int *i, stru
 static void scan_arguments(int argc, char **argv, struct arguments *args, struct ctl_request *req)
 {
     bool takes_options = true;
-    for (int i = 1; i < argc && !req->is_version; i++) {
+    for (int i = 1; i < argc; i++) {
         if (takes_options && strcmp(argv[i], "--") == 0) {
             takes_options = false;
         } else if (takes_options && argv[i][0] == '-' && argv[i][1] != '\0') {
+            if (strcmp(argv[i], "-h") == 0)
+                args->has_short_help = true;
             const struct ctl_option *o = parse_option(argv, argc, &i, req);
             if (o != NULL)
                 args->is_given[o - option_table] = true;
@@ -285,6 +288,17 @@ static int check_combination(struct ctl_request *ret)
     return CTL_OK;
 }
 
+/* To other clients, -h names the host. Help would be a success for "halt -h HOST" or "halt -h --yes", although the
+ * chain goes on. */
+static bool is_help_in_doubt(const struct arguments *args, const struct ctl_request *req)
+{
+    const struct command *c = command_find(args->words, args->count);
+    if (!args->has_short_help || c == NULL)
+        return false;
+    const unsigned name_words = strchr(c->name, ' ') != NULL ? 2 : 1;
+    return req->is_yes || args->count > name_words;
+}
+
 static int parse_arguments(const struct arguments *args, struct ctl_request *ret)
 {
     const bool is_help_command = args->count > 0 && strcmp(args->words[0], "help") == 0;
@@ -292,10 +306,16 @@ static int parse_arguments(const struct arguments *args, struct ctl_request *ret
     const bool is_about_help = args->count == 1 && ret->is_help;
     if (is_help_command && !is_about_help)
         return parse_help(args->words + 1, args->count - 1, ret);
+    if (is_help_in_doubt(args, ret)) {
+        ret->is_help = false;
+        return fail(ret, "-h shows the help, and cannot be combined with arguments or --yes; --rpc names the host");
+    }
     if (ret->is_help)
         return parse_help(args->words, args->count, ret);
     if (ret->error[0] != '\0')
         return CTL_USAGE;
+    if (ret->is_version && args->count > 0)
+        return fail(ret, "-v and --version print the version, and cannot be combined with a command");
     if (ret->is_version)
         return CTL_OK;
     if (args->count == 0)

@@ -51,6 +51,7 @@ struct line {
     struct given given;
     bool help;
     bool version;
+    bool is_abbreviated; /* By -h or -v, which mean other things to other programs. */
     bool check;
     char err[512];
 };
@@ -90,6 +91,8 @@ static int line_read_flag(struct line *line, int rest, char *const argv[])
         snprintf(line->err, sizeof line->err, "bad flag syntax: %s", REDACTED(SECRET_BY_MISTAKE, argv[0]));
         return 0;
     }
+    if (name_equals(name, len, "h") || name_equals(name, len, "v"))
+        line->is_abbreviated = true;
     if (name_equals(name, len, "help") || name_equals(name, len, "h")) {
         line->help = true;
         return 1;
@@ -160,6 +163,19 @@ static int line_read(struct line *line, int argc, char *const argv[])
         i += used;
     }
     return 0;
+}
+
+/* Printing is a success, which must not pass for that of a check or a start. Returns why it would, or NULL. As in the
+ * Go op-conductor, settings may stand beside --version, so that a wrapper script can add them. */
+static const char *line_find_conflict(const struct line *line, int argc)
+{
+    if (line->help)
+        return line->is_abbreviated && line->check ? "-h shows the help, and cannot be combined with --check" : NULL;
+    if (line->version && line->is_abbreviated && argc > 2)
+        return "-v prints the version, and cannot be combined with other arguments; --log.level=debug logs more";
+    if (line->version && (line->check || line->given.command != NULL))
+        return "--version cannot be combined with --check or the op-node command";
+    return NULL;
 }
 
 /* ---- the environment ---- */
@@ -297,7 +313,10 @@ enum options_outcome options_parse(int argc, char *const argv[], char *const env
         explain_error(opts, ret_report->bad_flag, err, sizeof err);
         return usage_error(ret_report, err);
     }
-    if (line.help || line.version) {
+    const char *conflict = line_find_conflict(&line, argc);
+    if (conflict != NULL)
+        return usage_error(ret_report, conflict);
+    if (line.help || (line.version && rc == 0)) {
         ret_report->out = line.help ? help_render(NULL) : help_render_version();
         return ret_report->outcome = OPTIONS_PRINT;
     }

@@ -189,9 +189,9 @@ static void help_wins_over_mistakes(void **state)
         {"--rpc /x help halt", "halt"},
         {"halt now --yes --help", "halt"},
         {"halt --bogus --all -h", "halt"},
-        {"halt --yes --reason -h", "halt"},
+        {"halt --reason -h", "halt"},
         {"halt --timeout soon --reason --help", "halt"},
-        {"remove a b c d e f g h i j k l m n o p q r s t u v w x y z -h", "remove"},
+        {"remove a b c d e f g h i j k l m n o p q r s t u v w x y z --help", "remove"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
@@ -199,6 +199,25 @@ static void help_wins_over_mistakes(void **state)
     assert_false(parse("conductorctl drain -- -h").is_help);
     assert_false(parse("conductorctl halt --reason help").is_help);
     assert_false(parse("conductorctl halt --reason=-h").is_help);
+}
+
+static void an_order_that_does_not_run_is_no_success(void **state)
+{
+    static const char *const rows[][2] = {
+        {"halt -v --yes", "-v and --version"},  {"-v halt --yes", "-v and --version"},
+        {"halt --version", "-v and --version"}, {"--version wait-ready", "-v and --version"},
+        {"drain b -v", "-v and --version"},     {"-v --bogus", "unknown option"},
+        {"halt -h --yes", "-h shows the help"}, {"halt --yes --reason -h", "-h shows the help"},
+        {"halt -h seq-1", "-h shows the help"}, {"node stop -h seq-1", "-h shows the help"},
+        {"-h seq-1 halt", "unknown command"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct parsed p = parse("conductorctl %s", rows[i][0]);
+        if (p.code != CTL_USAGE || strstr(p.error, rows[i][1]) == NULL)
+            fail_msg("%s: %s", rows[i][0], p.error);
+    }
+    assert_int_equal(parse("conductorctl --rpc /x -v").code, CTL_OK);
 }
 
 static void errors_suggest_a_command_or_its_help(void **state)
@@ -258,10 +277,15 @@ static void help_shows_only_what_applies(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_command_has_help),       cmocka_unit_test(every_example_parses_as_its_command),
-        cmocka_unit_test(help_wins_over_mistakes),      cmocka_unit_test(errors_suggest_a_command_or_its_help),
-        cmocka_unit_test(help_shows_only_what_applies), cmocka_unit_test(all_help_fits_80_columns),
-        cmocka_unit_test(dangerous_commands_come_last), cmocka_unit_test(a_member_is_named_in_either_way),
+        cmocka_unit_test(every_command_has_help),
+        cmocka_unit_test(every_example_parses_as_its_command),
+        cmocka_unit_test(help_wins_over_mistakes),
+        cmocka_unit_test(errors_suggest_a_command_or_its_help),
+        cmocka_unit_test(help_shows_only_what_applies),
+        cmocka_unit_test(all_help_fits_80_columns),
+        cmocka_unit_test(dangerous_commands_come_last),
+        cmocka_unit_test(a_member_is_named_in_either_way),
+        cmocka_unit_test(an_order_that_does_not_run_is_no_success),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
