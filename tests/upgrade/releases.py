@@ -21,6 +21,7 @@ RELEASES = [
     Release(name="0.3.0", commit="4b93008", level=5, shares_cluster=True),
     Release(name="0.4.0", commit="08ea346", level=6, shares_cluster=True),
     Release(name="0.5.0", commit="1f442c2b", level=7, shares_cluster=True),
+    Release(name="0.6.0", commit="576da94c", level=7, shares_cluster=True),
 ]
 
 
