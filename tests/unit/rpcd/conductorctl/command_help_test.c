@@ -207,7 +207,7 @@ static void an_order_that_does_not_run_is_no_success(void **state)
         {"halt -v --yes", "-v and --version"},  {"-v halt --yes", "-v and --version"},
         {"halt --version", "-v and --version"}, {"--version wait-ready", "-v and --version"},
         {"drain b -v", "-v and --version"},     {"-v --bogus", "unknown option"},
-        {"halt -h --yes", "-h shows the help"}, {"halt --yes --reason -h", "-h shows the help"},
+        {"halt -h --yes", "-h shows the help"}, {"halt --yes --reason -h", "--reason needs a value"},
         {"halt -h seq-1", "-h shows the help"}, {"node stop -h seq-1", "-h shows the help"},
         {"-h seq-1 halt", "unknown command"},
     };
