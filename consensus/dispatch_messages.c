@@ -78,8 +78,8 @@ static void accept_lost_tail(struct node *n, const struct chan_msg *msg)
      * server would wait for the lost entries again. */
     int rc = storage_accept_lost_tail(n->core.storage);
     if (rc == 0) {
-        LOG_WARN("An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
-                 LOG_U("lost_index", view.lost_index), LOG_S("cost", estimate.cost.text));
+        LOG_ALWAYS(LOG_WARN, "An operator accepted the loss of the Raft log tail", LOG_U("last_index", view.last_index),
+                   LOG_U("lost_index", view.lost_index), LOG_S("cost", estimate.cost.text));
         rc = driver_accept_lost_tail(n->core.driver);
         core_mark_dirty(&n->core);
     }

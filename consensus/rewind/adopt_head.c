@@ -142,9 +142,9 @@ static void try_adopt(struct core *core, struct rewind *rewind, uint64_t request
         rc = move_head_propose(core, rewind, &leader, &verdict, &w->index, &w->term);
     if (rc != 0)
         goto out;
-    LOG_WARN("Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
-             LOG_HASH("hash", req->head.hash), LOG_U("instead_of", before.number), LOG_HASH("its_hash", before.hash),
-             LOG_S("cost", estimate.cost.text));
+    LOG_ALWAYS(LOG_WARN, "Adopting the unsafe head that an operator has chosen", LOG_U("number", req->head.number),
+               LOG_HASH("hash", req->head.hash), LOG_U("instead_of", before.number), LOG_HASH("its_hash", before.hash),
+               LOG_S("cost", estimate.cost.text));
     w->request_id = request_id;
     w->deadline_ns = req->deadline_mono_ns;
     w->done = finish;

@@ -83,14 +83,15 @@ static const char *reason_text(uint32_t reason)
 void report_move_rewind(struct core *core, struct rewind *rewind, const struct msg_head_event *event)
 {
     uint64_t blocks = event->head.number + 1 - event->from_number;
-    LOG_WARN(event->acknowledged_count > 0
-                 ? "Gave up blocks of the unsafe chain (unsafe reorg: committed blocks were discarded)"
-                 : "Discarded blocks that were never acknowledged",
-             LOG_S("reason", reason_text(event->reason)), LOG_U("blocks", blocks),
-             LOG_U("new_head", event->block.number), LOG_HASH("hash", event->block.hash),
-             LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
-             LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
-             LOG_S("witnesses", event->attesting_voters));
+    LOG_ALWAYS(LOG_WARN,
+               event->acknowledged_count > 0
+                   ? "Gave up blocks of the unsafe chain (unsafe reorg: committed blocks were discarded)"
+                   : "Discarded blocks that were never acknowledged",
+               LOG_S("reason", reason_text(event->reason)), LOG_U("blocks", blocks),
+               LOG_U("new_head", event->block.number), LOG_HASH("hash", event->block.hash),
+               LOG_U("old_head", event->head.number), LOG_HASH("old_hash", event->head.hash),
+               LOG_U("l1_block", event->lost_l1.number), LOG_HASH("l1_hash", event->lost_l1.hash),
+               LOG_S("witnesses", event->attesting_voters));
     rewind->rederivation.rewind_l1 = 0;
     if (event->acknowledged_count > 0)
         rewind->rewinds_total++;
@@ -108,9 +109,9 @@ void report_move_adoption(struct core *core, const struct block_id *before, cons
                                    .block = verdict->head,
                                    .evidence = verdict->evidence};
     name_attesting_voters(core, &event);
-    LOG_WARN("The chain advanced outside consensus: adopting the head that a quorum reports",
-             LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
-             LOG_S("witnesses", event.attesting_voters));
+    LOG_ALWAYS(LOG_WARN, "The chain advanced outside consensus: adopting the head that a quorum reports",
+               LOG_U("number", event.block.number), LOG_HASH("hash", event.block.hash),
+               LOG_S("witnesses", event.attesting_voters));
     core_send_supervisor(core, MSG_HEAD_EVENT, 0, &event, -1);
 }
 

@@ -7,6 +7,7 @@
 #include "rpcd/status/shadow_status.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
+#include "shared/base/log.h"
 #include "shared/events/event_record.h"
 
 #include <stdio.h>
@@ -20,8 +21,24 @@
  * because of a wordy reason. */
 #define TEXT_MAX_BYTES 16384
 
+/* Writes the line for the audit trail. For other commands the supervisor does so along with an event, but an order gets
+ * its event when it is applied. */
+static void log_request(const struct rpc_call *call, int rc, const char *reason)
+{
+    char text[TEXT_SIZE] = "";
+    if (call->msg.params.len > 0)
+        snprintf(text, sizeof text, "%.*s", (int)call->msg.params.len, call->msg.params.at);
+    const struct log_attr request = LOG_S("request", call->msg.method->name), params = LOG_S("params", text),
+                          by = LOG_S("by", call->who), typed = LOG_S("command", call->command);
+    if (rc == 0)
+        LOG_ALWAYS(LOG_INFO, "Operator request", request, params, by, typed);
+    else
+        LOG_ALWAYS(LOG_WARN, "Operator request refused", request, params, LOG_S("reason", reason), by, typed);
+}
+
 static void reply_failure(struct rpc_call *call, int rc)
 {
+    log_request(call, rc, err_text(rc));
     if (rc == OC_EDEADLINE || rc == OC_ECLOSED)
         rpc_reply_outcome(call, OC_EUNCONFIRMED,
                           "the consensus process has not answered the request. " UNCONFIRMED_TEXT);
@@ -39,6 +56,7 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     }
     memcpy(&result, body, sizeof result);
     result.text[sizeof result.text - 1] = '\0';
+    log_request(ctx, result.rc, result.text[0] != '\0' ? result.text : err_text(result.rc));
     rpc_reply_outcome(ctx, result.rc, result.text);
 }
 

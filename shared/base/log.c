@@ -104,9 +104,9 @@ void log_emit(enum log_level level, const char *msg, const struct log_attr *attr
 {
     char line[LOG_LINE_MAX_BYTES];
     int saved = errno;
-    if (log_enabled(level) && is_plain) {
+    if (is_plain) {
         (void)!write(STDERR_FILENO, line, log_format_plain(line, sizeof line, level, msg, attrs, n_attrs));
-    } else if (log_enabled(level)) {
+    } else {
         size_t len = log_format_line(line, sizeof line, &current, clock_wall_ns(), level, msg, attrs, n_attrs);
         (current_sink != NULL ? current_sink : default_sink)(current_sink_ctx, line, len);
     }

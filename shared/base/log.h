@@ -73,7 +73,7 @@ const char *log_level_name(enum log_level level);
 int log_parse_level(const char *text, enum log_level *ret_level);
 int log_parse_format(const char *text, enum log_format *ret_format);
 
-/* Formats and writes one log line, and preserves errno. Call it through the LOG_* macros below. */
+/* Formats and writes one log line at any level, and preserves errno. Call it through the LOG_* macros below. */
 void log_emit(enum log_level level, const char *msg, const struct log_attr *attrs, size_t n_attrs);
 
 /* Formats one log line, including its newline, and returns its length. If the line does not fit, attributes are dropped
@@ -86,12 +86,17 @@ size_t log_format_line(char *buf, size_t buf_size, const struct log_options *opt
 size_t log_format_plain(char *buf, size_t buf_size, enum log_level level, const char *msg, const struct log_attr *attrs,
                         size_t n_attrs);
 
+/* Writes a line whatever --log.level is. It is for the audit trail, and for the other lines that docs/monitoring.md
+ * tells operators to search for after an incident. */
+#define LOG_ALWAYS(level, msg, ...)                                                                                    \
+    do {                                                                                                               \
+        const struct log_attr log_attrs_[] = {{"", LOG_KIND_BOOL, {.b = false}}, ##__VA_ARGS__};                       \
+        log_emit((level), (msg), log_attrs_ + 1, sizeof log_attrs_ / sizeof log_attrs_[0] - 1);                        \
+    } while (0)
 #define LOG_AT(level, msg, ...)                                                                                        \
     do {                                                                                                               \
-        if (log_enabled(level)) {                                                                                      \
-            const struct log_attr log_attrs_[] = {{"", LOG_KIND_BOOL, {.b = false}}, ##__VA_ARGS__};                   \
-            log_emit((level), (msg), log_attrs_ + 1, sizeof log_attrs_ / sizeof log_attrs_[0] - 1);                    \
-        }                                                                                                              \
+        if (log_enabled(level))                                                                                        \
+            LOG_ALWAYS(level, msg, ##__VA_ARGS__);                                                                     \
     } while (0)
 #define LOG_TRACE(msg, ...) LOG_AT(LOG_TRACE, msg, ##__VA_ARGS__)
 #define LOG_DEBUG(msg, ...) LOG_AT(LOG_DEBUG, msg, ##__VA_ARGS__)

@@ -44,7 +44,7 @@ static void log_failed_leader(struct quorum_log *state, const struct known_clust
 static void log_return(struct quorum_log *state, uint64_t now_ns)
 {
     if (state->is_lost)
-        LOG_INFO("Quorum is back", LOG_U("ms", (now_ns - state->leaderless_ns) / MS_NS));
+        LOG_ALWAYS(LOG_INFO, "Quorum is back", LOG_U("ms", (now_ns - state->leaderless_ns) / MS_NS));
     state->is_lost = false;
 }
 
@@ -75,7 +75,7 @@ void quorum_log_update(struct quorum_log *state, const struct facts *f)
     state->is_lost = true;
     state->logged_ns = f->now_ns;
     /* This node cannot tell whether the others are down, or carry on without it behind a partition. */
-    LOG_ERROR("Quorum is lost: this node cannot reach a majority of the voters", LOG_U("reachable", voters.reachable),
-              LOG_U("voters", voters.count), LOG_S("unreachable", voters.unreachable),
-              LOG_U("ms", (f->now_ns - state->leaderless_ns) / MS_NS));
+    LOG_ALWAYS(LOG_ERROR, "Quorum is lost: this node cannot reach a majority of the voters",
+               LOG_U("reachable", voters.reachable), LOG_U("voters", voters.count),
+               LOG_S("unreachable", voters.unreachable), LOG_U("ms", (f->now_ns - state->leaderless_ns) / MS_NS));
 }

@@ -407,10 +407,10 @@ static void note_operator(struct conductor *c, struct event_record *r, const cha
     const struct log_attr by = LOG_S("by", r->request.by), typed = LOG_S("command", r->request.command);
     events_put(c, r);
     if (r->code == 0)
-        LOG_INFO("Operator request", LOG_S("request", r->subject), LOG_S("params", params), by, typed);
+        LOG_ALWAYS(LOG_INFO, "Operator request", LOG_S("request", r->subject), LOG_S("params", params), by, typed);
     else
-        LOG_WARN("Operator request refused", LOG_S("request", r->subject), LOG_S("params", params),
-                 LOG_S("reason", r->text), by, typed);
+        LOG_ALWAYS(LOG_WARN, "Operator request refused", LOG_S("request", r->subject), LOG_S("params", params),
+                   LOG_S("reason", r->text), by, typed);
 }
 
 void events_note_request(struct conductor *c, const struct msg_admin *a)
@@ -441,7 +441,7 @@ void events_note_refusal(struct conductor *c, int rc, const char *text)
     struct event_record r = event_record_make(RECORDED_OPERATOR, "", text);
     r.code = rc;
     events_put(c, &r);
-    LOG_WARN("Operator request refused", LOG_S("reason", text));
+    LOG_ALWAYS(LOG_WARN, "Operator request refused", LOG_S("reason", text));
 }
 
 void events_note_admin(struct conductor *c, const struct msg_note *m)

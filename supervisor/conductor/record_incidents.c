@@ -248,11 +248,11 @@ static void record_stall(struct conductor *c, const struct stall_result *result)
 
     const struct log_attr length = LOG_I("ms", result->length_ms), head = LOG_U("after_block", r.head.number);
     if (result->news == STALL_CONTINUES) {
-        LOG_WARN("No block is being committed", length, head, LOG_S("cause", r.text));
+        LOG_ALWAYS(LOG_WARN, "No block is being committed", length, head, LOG_S("cause", r.text));
         return;
     }
-    LOG_WARN("A stall has ended", length, head, LOG_S("cause", r.text),
-             LOG_S("ended_by", result->news == STALL_ENDED_BY_HALT ? "halt" : "block"));
+    LOG_ALWAYS(LOG_WARN, "A stall has ended", length, head, LOG_S("cause", r.text),
+               LOG_S("ended_by", result->news == STALL_ENDED_BY_HALT ? "halt" : "block"));
 }
 
 /* A halt is no stall, and neither is the pause with which members can start. But if all members were down for an hour
@@ -291,9 +291,9 @@ static void record_change_of_sequencer(struct conductor *c, bool ends_stall)
                           cause = LOG_S("cause", r.text), length = LOG_U("gap_ms", r.duration_us / 1000),
                           first = LOG_U("first_block", r.count);
     if (cause_is_planned(&gap.cause))
-        LOG_INFO("The sequencer has changed", from, to, cause, length, first);
+        LOG_ALWAYS(LOG_INFO, "The sequencer has changed", from, to, cause, length, first);
     else
-        LOG_WARN("The sequencer has changed", from, to, cause, length, first);
+        LOG_ALWAYS(LOG_WARN, "The sequencer has changed", from, to, cause, length, first);
 }
 
 void incidents_record(struct conductor *c)

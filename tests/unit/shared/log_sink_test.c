@@ -47,8 +47,10 @@ static void emitting_honours_level_and_sink(void **state)
     assert_int_equal(c.count, 2);
     log_set_level(LOG_CRIT);
     assert_false(log_enabled(LOG_ERROR));
-    log_emit(LOG_ERROR, "direct", NULL, 0);
+    LOG_ERROR("hidden");
     assert_int_equal(c.count, 2);
+    LOG_ALWAYS(LOG_INFO, "for the audit");
+    assert_non_null(strstr(c.text, " lvl=info msg=\"for the audit\"\n"));
     log_set_sink(NULL, NULL);
 }
 
