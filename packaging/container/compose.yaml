@@ -27,6 +27,8 @@ x-conductor: &conductor
   OP_CONDUCTOR_RAFT_START_ACTIVE: "true"
   OP_CONDUCTOR_CONSENSUS_ADDR: 0.0.0.0
   OP_CONDUCTOR_CONSENSUS_PORT: "50050"
+  # Without tokens, the other containers and the published port may call Go's methods. In production, set OP_CONDUCTOR_RPC_JWT_SECRET.
+  OP_CONDUCTOR_RPC_ADDR: 0.0.0.0
   OP_CONDUCTOR_RPC_PORT: "8547"
   OP_CONDUCTOR_NODE_RPC: http://127.0.0.1:9545
   OP_CONDUCTOR_EXECUTION_RPC: http://127.0.0.1:8545

@@ -269,6 +269,30 @@ spec:
                 matchLabels: {app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: op-conductor}
       # Sidecars stop after the conductor, so op-node keeps sequencing until the conductor has handed over.
       initContainers:
+        - name: sync-files
+          restartPolicy: Always
+          image: "op-conductor"
+          command: [sh, -c, "#!/bin/sh\n# Copies this pod's files from the Secrets and the ConfigMap in /sources to the conductor's directory, and with --watch\n# keeps them current. The pods share one template, so a mounted Secret would show the conductor the keys of all pods,\n# and Kubernetes never updates a subPath.\nset -eu\numask 077\ncd /etc/op-conductor\n\n# copy TARGET SOURCE...: uses the first source that exists. Succeeds if that changed the target.\ncopy() {\n    target=$1\n    shift\n    for source; do\n        [ -s \"/sources/$source\" ] || continue\n        cmp -s \"/sources/$source\" \"$target\" && return 1\n        mkdir -p \"$(dirname \"$target\")\" && cat \"/sources/$source\" > .new && mv .new \"$target\" && echo \"Updated $target\"\n        return\n    done\n    return 1\n}\n\n# The conductor watches certificates itself, but needs a reload for the other files.\ncopy_all() {\n    for type in crt key; do\n        copy \"tls/pod.$type\" \"tls/$POD_NAME.$type\" || true\n        copy \"tls/rpc/pod.$type\" \"rpc-tls/$POD_NAME.$type\" \"rpc-tls/tls.$type\" || true\n    done\n    copy tls/ca.crt tls/ca.crt \"tls/$POD_NAME.ca\" || true\n    copy tls/rpc/ca.crt rpc-tls/ca.crt || true\n    if copy jwt.hex tokens/jwt.hex; then touch .reload; fi\n    if copy reloadable.env options/reloadable.env; then touch .reload; fi\n}\n\ncopy_all\n[ \"${1-}\" = --watch ] || exit 0\n[ -e .complete ] || rm -f .reload\ntouch .complete\ntrap 'exit 0' TERM\nwhile true; do\n    sleep 2 &\n    wait\n    copy_all\n    # Exit code 3 means that the conductor is unreachable. Any other failure would recur until the files change.\n    if [ -e .reload ] && { conductorctl reload || [ $? != 3 ]; }; then rm .reload; fi\ndone\n", sync-files, --watch]
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+            - {name: OP_CONDUCTOR_RPC_PORT, value: "8547"}
+          startupProbe:
+            exec: {command: [test, -e, /etc/op-conductor/.complete]}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 60
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {"limits":{"memory":"128Mi"},"requests":{"cpu":"10m","memory":"16Mi"}}
+          volumeMounts:
+            - {name: run, mountPath: /run/op-conductor}
+            - {name: conductor-files, mountPath: /etc/op-conductor}
+            - {name: tokens, mountPath: /sources/tokens}
         - name: execution
           restartPolicy: Always
           args:
@@ -302,7 +326,8 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
-            - {name: OP_NODE_CONDUCTOR_RPC, value: "http://127.0.0.1:8547"}
+            - {name: CONDUCTOR_TOKEN, valueFrom: {secretKeyRef: {name: "keys", key: node-token}}}
+            - {name: OP_NODE_CONDUCTOR_RPC, value: "http://any:$(CONDUCTOR_TOKEN)@127.0.0.1:8547"}
             - {name: OP_NODE_CONDUCTOR_ENABLED, value: "true"}
             - {name: OP_NODE_SEQUENCER_ENABLED, value: "true"}
             - {name: OP_NODE_SEQUENCER_STOPPED, value: "true"}
@@ -326,6 +351,7 @@ spec:
             - "--raft.server.id=$(POD_NAME)"
             - "--raft.start-active=false"
             - "--raft.storage.dir=/var/lib/op-conductor"
+            - "--rpc.jwt-secret=/etc/op-conductor/jwt.hex"
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
@@ -364,8 +390,11 @@ spec:
           volumeMounts:
             - {name: raft, mountPath: /var/lib/op-conductor}
             - {name: run, mountPath: /run/op-conductor}
+            - {name: conductor-files, mountPath: /etc/op-conductor}
       volumes:
         - {name: run, emptyDir: {medium: Memory}}
+        - {name: conductor-files, emptyDir: {medium: Memory}}
+        - {"name":"tokens","secret":{"defaultMode":288,"secretName":"keys"}}
   volumeClaimTemplates:
     # Each block is written here before it is acknowledged. Use a fast class, not a network file system.
     - metadata: {name: raft}

@@ -4,6 +4,8 @@ image: op-conductor
 startActive: false
 # kubectl create secret generic op-conductor-l1 --from-file=l1-rpc, where that file has the URL of L1.
 l1Secret: op-conductor-l1
+# docs/containers.md creates this Secret, which has the JWT secret. Also set tlsSecret to it, to enable mTLS.
+tokenSecret: keys
 options:
   # Timestamps with milliseconds. With whole seconds, all lines of a failover have the same time.
   log.format: logfmtms

@@ -62,6 +62,7 @@ storage:
 # Enables mTLS between conductors: a Secret with ca.crt, and with POD.crt and POD.key for each pod.
 tlsSecret: ""
 # Enables RPC authentication: a Secret with jwt.hex, and with node-token for op-node's container.
+# It is required, unless you open the RPC port with the option rpc.addr: 0.0.0.0.
 tokenSecret: ""
 # Enables TLS on the RPC port: a Secret with tls.crt and tls.key, or with POD.crt and POD.key. conductorctl trusts its ca.crt.
 rpcTlsSecret: ""

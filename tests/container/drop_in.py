@@ -7,7 +7,7 @@ from local import cl
 NAME, IMAGE = "op-conductor-test-drop-in", "op-conductor"
 SETTINGS = {"raft.server.id": "a", "raft.bootstrap": "true", "consensus.addr": "127.0.0.1", "consensus.port": "50050",
             "node.rpc": "http://localhost:9545", "execution.rpc": "http://localhost:9546", "healthcheck.interval": "1",
-            "healthcheck.unsafe-interval": "10", "healthcheck.min-peer-count": "1"}
+            "healthcheck.unsafe-interval": "10", "healthcheck.min-peer-count": "1", "rpc.addr": "0.0.0.0"}
 FLAGS = [f"--{k}={v}" for k, v in SETTINGS.items()]
 VARIABLES = [f"--env=OP_CONDUCTOR_{k.upper().replace('.', '_').replace('-', '_')}={v}" for k, v in SETTINGS.items()]
 LOCKED = ["--read-only", "--cap-drop=all", "--security-opt=no-new-privileges"]

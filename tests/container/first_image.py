@@ -12,6 +12,8 @@ from local import cl
 OLD_IMAGE, UPGRADED_IMAGE, POD = "op-conductor-first-release", "op-conductor-upgraded", "op-conductor-0"
 # Else the way back closes with the upgrade (docs/upgrading.md).
 HOLD_LEVEL = "--env=OP_CONDUCTOR_RAFT_MAX_LEVEL=1"
+# The one upgrade step for a cluster without tokens (CHANGELOG.md).
+OPEN_PORT = "--env=OP_CONDUCTOR_RPC_ADDR=0.0.0.0"
 # The arguments of "run", and the RPC port and working directory that must come of them.
 STARTS = (
     ([drop_in.IMAGE, *drop_in.FLAGS], 8547, STATE_DIR),
@@ -101,6 +103,7 @@ def check_pod(engine):
             *drop_in.LOCKED,
             "--tmpfs=/run/op-conductor:mode=1777",
             *variables,
+            OPEN_PORT,
             f"--entrypoint={spec['command'][0]}",
             spec["image"],
             *spec["command"][1:],
@@ -149,6 +152,7 @@ def up(engine, services, nodes, image, *more_options):
             *options(n.name),
             *(f"--env={k}={v}" for k, v in service["environment"].items()),
             *(f"--volume={v}" for v in service["volumes"]),
+            OPEN_PORT,
             *more_options,
             image,
             *service["command"],

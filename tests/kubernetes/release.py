@@ -45,7 +45,7 @@ def simulator(image):
 class Release:
     def __init__(self, image, logs, previous_image=None):
         self.chart = CHART
-        self.chart_options = []  # not for earlier charts
+        self.chart_options = [r"--set=options.rpc\.addr=0.0.0.0"]  # not for earlier charts
         self.previous_image = previous_image
         self.namespace = f"op-conductor-test-{secrets.token_hex(3)}"
         self.logs = logs
@@ -71,7 +71,7 @@ class Release:
             return
         ca = self.kubectl("config", "view", "--minify", "--flatten", "-o", "jsonpath={..certificate-authority-data}")
         self.create("ConfigMap", {"name": "api-ca"}, data={"ca.crt": base64.b64decode(ca).decode()})
-        self.chart_options = ["--set=rollout.apiCaConfigMap=api-ca"]
+        self.chart_options += ["--set=rollout.apiCaConfigMap=api-ca"]
 
     def __exit__(self, *_):
         try:

@@ -280,7 +280,7 @@ def prerequisites(r):
         require_refused(r, "rollout.patchStatus", AS_ADMIN, rollout={"patchStatus": True})
         if r.previous_image:
             require_refused(r, "rollout.image", image=r.previous_image)
-        r.chart_options = ["--set=rollout.apiCaConfigMap=empty"]
+        r.chart_options = [*options, "--set=rollout.apiCaConfigMap=empty"]
         require_refused(r, "Set rollout.apiCaConfigMap")
         r.chart_options = options
         require(snapshot() == before, "a refused upgrade changed the release")

@@ -11,6 +11,8 @@ PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 CHART = PACKAGING / "helm"
 SKIPPED = 77
 NODE_METRICS = 'opNode.container.args=["--metrics.enabled"]'
+NODE_ENV_FROM = 'opNode.container.envFrom=[{"configMapRef":{"name":"mine"}}]'
+ACCEPTS_REORGS = r"options.node\.accept-unsafe-reorgs=true"
 # What is changed in example.yaml, and what helm must print.
 ACCEPTED = (
     ("replicas=3", '"--log.format=logfmtms"'),
@@ -54,14 +56,27 @@ ACCEPTED = (
     ('opNode.container.args=["--metrics.enabled=false"]', "kind: StatefulSet"),
     (f'{NODE_METRICS},opNode.container.command=["/scripts/start-op-node.sh"]', "kind: StatefulSet"),
     (f'{NODE_METRICS},opNode.container.env=[{{"name":"OP_NODE_METRICS_PORT","value":"7301"}}]', "kind: StatefulSet"),
-    (f'{NODE_METRICS},opNode.container.envFrom=[{{"configMapRef":{{"name":"mine"}}}}]', "kind: StatefulSet"),
-    (f'{NODE_METRICS},opNode.container.command=["kona-node"]', "kind: StatefulSet"),
+    (f'opNode.container.args=["--metrics.enabled","--rpc.addr=::1"],{NODE_ENV_FROM}', "kind: StatefulSet"),
+    (f'{NODE_METRICS},opNode.container.command=["kona-node"],{ACCEPTS_REORGS}', "kind: StatefulSet"),
+    (r'tokenSecret="",options.rpc\.addr="0.0.0.0"', '"--rpc.addr=0.0.0.0"'),
+    ('tokenSecret="",env=[{"name":"OP_CONDUCTOR_RPC_ADDR","value":"::"}]', "kind: StatefulSet"),
+    ("opNode.container.args=[]", '{name: OP_NODE_RPC_ADDR, value: "127.0.0.1"}'),
+    ('opNode.container.args=[],opNode.url="http://[::1]:9545"', '{name: OP_NODE_RPC_ADDR, value: "::1"}'),
+    ('opNode.container.args=["--p2p.sequencer.key.path=/keys/a"]', "kind: StatefulSet"),
     (rf"{NODE_METRICS},options.metrics\.enabled=false", "kind: StatefulSet"),
     # helm upgrade --reuse-values omits the values that the previous chart lacked.
     ("rollout=null,certManager=null,serviceAccount=null,commonLabels=null,volumeMounts=null", "rollout guard a\n"),
 )
 REFUSED = (
     ('image=""', "image is missing"),
+    ('tokenSecret=""', "Either require tokens with tokenSecret, or set options: {rpc.addr"),
+    (r'tokenSecret="",options.rpc\.addr=""', "Either require tokens"),
+    ('opNode.container.args=["--p2p.sequencer.key=$(KEY)"]', "can read --p2p.sequencer.key on"),
+    ('opNode.container.command=["sh","-c","op-node --p2p.priv.raw $KEY"]', "can read --p2p.priv.raw on"),
+    (f"opNode.container.args=[],{NODE_ENV_FROM}", "add --rpc.addr=127.0.0.1"),
+    ('opNode.container.args=[],opNode.url="http://$(POD_NAME):9545"', "add --rpc.addr=127.0.0.1"),
+    ('opNode.container.image="example/kona-node:1",opNode.container.command=null', "node.accept-unsafe-reorgs"),
+    (r'options.node\.kind="kona"', "node.accept-unsafe-reorgs"),
     ('l1Url="https://a"', "not both"),
     ('l1Secret="",l1Url="/run/geth.ipc"', "l1Url"),
     ('monitoring.runbookBaseUrl="git.example/docs"', "runbookBaseUrl"),
@@ -87,6 +102,8 @@ ABSENT = (
     (r"reloadableOptions.healthcheck\.interval=7", "--healthcheck.interval"),
     ('monitoring.alerts=true,monitoring.runbookBaseUrl="https://a/docs"', "{{ with query"),
     ("replicas=3", "--rpc.runbook-base-url"),
+    ("replicas=3", "NODE_RPC_ADDR"),
+    ('opNode.container.args=[],opNode.container.env=[{"name":"OP_NODE_RPC_ADDR","value":"::"}]', "ADDR, value"),
     ("rollout.guard=false", "kind: Role"),
     # A namespace's admin cannot grant this right.
     ("replicas=3", "statefulsets/status"),
@@ -125,7 +142,7 @@ def check_examples():
 
 def check_log_format():
     """Only example.yaml chooses milliseconds, so that an upgrade leaves the log format of a release as it is."""
-    done = run("helm", "template", "a", CHART, "--kube-version=1.29.0", "--set=image=a,l1Secret=a",
+    done = run("helm", "template", "a", CHART, "--kube-version=1.29.0", "--set=image=a,l1Secret=a,tokenSecret=a",
                "--set=opNode.url=http://a-$(POD_INDEX),execution.url=http://b-$(POD_INDEX)")
     if done.returncode != 0 or "logfmtms" in done.stdout:
         return [f"without example.yaml, helm fails or sets the log format\n{done.stderr}"]

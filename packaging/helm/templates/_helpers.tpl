@@ -54,6 +54,7 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ include "op
 {{- end }}
 {{- include "op-conductor.checkMounts" . }}
 {{- include "op-conductor.checkMetricsPort" . }}
+{{- include "op-conductor.checkExposure" . }}
 {{- end }}
 
 {{/*
@@ -230,6 +231,11 @@ securityContext:
 - {name: OP_NODE_SEQUENCER_ENABLED, value: "true"}
 - {name: OP_NODE_SEQUENCER_STOPPED, value: "true"}
 - {name: OP_NODE_RPC_ENABLE_ADMIN, value: "true"}
+{{- if not (include "op-conductor.opNodeHasAddress" .) }}
+{{- range list "OP" "KONA" "BASE" }}
+- {name: {{ . }}_NODE_RPC_ADDR, value: {{ include "op-conductor.opNodeLoopback" $ | quote -}} }
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "op-conductor.container" -}}
