@@ -90,8 +90,9 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
             app, req, REFUSED_WEB_PAGE,
             "this name may belong to a foreign web page: open the status page by the machine's address, add the "
             "name to --rpc.allowed-origins, or start op-conductor with --rpc.jwt-secret");
-    const struct caller caller = credentials_check(&app->credentials, http_request_header(req, "authorization"),
-                                                   clock_wall_ms() / 1000, &problem);
+    struct caller caller = credentials_check(&app->credentials, http_request_header(req, "authorization"),
+                                             clock_wall_ms() / 1000, &problem);
+    caller.is_remote_without_token = !app->credentials.is_required && !http_request_is_from_loopback(req);
     if (caller.access == 0 && app->forwarder != NULL && forwarder_is_for_go(req)) {
         app->status.shadow.tokenless_ms = clock_mono_ms();
         return CLIENT_OF_GO;

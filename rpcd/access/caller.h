@@ -19,6 +19,9 @@ struct caller {
     const char *token_label;
     bool is_managed_node;     /* The caller has the managed op-node's token, which is valid on this node only. */
     bool has_only_go_methods; /* `access` applies only to the methods that the Go op-conductor also has. */
+    /* The conductor has no tokens, and the caller has used neither loopback nor the admin socket
+     * (rpc/remote_callers.h). */
+    bool is_remote_without_token;
     /* The keys with which rpcd signs this caller's forwarded calls. If the caller used a token that derives from a JWT
      * secret, this holds only the key of that secret. */
     struct call_keys keys;

@@ -13,8 +13,8 @@
  * are valid during a rotation, and one match is enough. Unknown JSON keys are ignored, so later releases can add some.
  *
  * Three checks keep a recorded call from being replayed. It names its recipient, it expires after 60 s, and the
- * recipient remembers the latest commands. A recipient without a JWT secret serves everybody anyway, so it checks only
- * the name. */
+ * recipient remembers the latest commands. A recipient without a JWT secret checks only the name, and relies on the
+ * forwarding node to limit its remote callers (rpc/remote_callers.h). */
 #ifndef OC_RPCD_ACCESS_FORWARDED_CALL_H
 #define OC_RPCD_ACCESS_FORWARDED_CALL_H
 

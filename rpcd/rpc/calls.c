@@ -1,5 +1,6 @@
 #include "rpcd/rpc/calls.h"
 
+#include "rpcd/rpc/remote_callers.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 
@@ -246,19 +247,25 @@ static void read_call(struct rpc_call *call, struct json_span text, struct jsonr
         jsonrpc_check_args(&call->msg, &call->args, ret_error);
 }
 
+static void count_refusal(const struct rpc_service *service, const struct http_request *req,
+                          const struct jsonrpc_error *e)
+{
+    char from[64] = "another member";
+    if (req != NULL)
+        http_request_peer(req, from, sizeof from);
+    refusals_add(service->refusals, REFUSED_ACCESS, from, e->message, clock_mono_ms());
+}
+
 bool rpc_is_allowed(const struct rpc_service *service, const struct http_request *req, unsigned access,
                     enum method_id method, struct jsonrpc_error *ret_error)
 {
     const struct method *m = method_get(method);
-    char from[64] = "another member";
     if ((access & m->access) != 0)
         return true;
     jsonrpc_set_error(ret_error, JSONRPC_SERVER, "%s needs another token: run conductorctl token %s", m->name,
                       token_name(m->access));
     ret_error->reason = REASON_FORBIDDEN;
-    if (req != NULL)
-        http_request_peer(req, from, sizeof from);
-    refusals_add(service->refusals, REFUSED_ACCESS, from, ret_error->message, clock_mono_ms());
+    count_refusal(service, req, ret_error);
     return false;
 }
 
@@ -319,10 +326,20 @@ static void note_if_commit(const struct rpc_exchange *x, const struct method *m,
         x->service->note_unreadable_commit(x->service->app, x->req, reason);
 }
 
+static bool may_execute(const struct rpc_call *call, struct jsonrpc_error *ret_error)
+{
+    const struct rpc_exchange *x = call->exchange;
+    if (!x->caller.is_remote_without_token || remote_caller_may_call(call->msg.method, &call->args, ret_error))
+        return rpc_call_may_use(call, call->msg.method->id, ret_error);
+    if (ret_error->reason == REASON_FORBIDDEN)
+        count_refusal(x->service, x->req, ret_error);
+    return false;
+}
+
 static void execute(struct rpc_call *call, struct jsonrpc_error *e)
 {
     const struct method *m = call->msg.method;
-    if (e->code != 0 || !rpc_call_may_use(call, m->id, e)) {
+    if (e->code != 0 || !may_execute(call, e)) {
         if (m != NULL || !call->exchange->is_batch)
             note_if_commit(call->exchange, m, e->message);
         rpc_reply_failure(call, e);

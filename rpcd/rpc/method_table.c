@@ -29,29 +29,58 @@ bool method_is_forwardable(const struct method *m)
            m->id != METHOD_DISCARDED_PAYLOAD && m->id != METHOD_NODE_LOGS && m->id != METHOD_ON_MEMBER;
 }
 
+/* Which methods the Go op-conductor has, and which commands are open to a remote caller without a token
+ * (remote_callers.h). The number says how many parameters such a caller may pass. A new command or parameter is
+ * therefore closed until it is listed here. Our own open commands do less than Go's conductor_stop and
+ * conductor_removeServer. */
+#define GO(count)                                                                                                      \
+    {                                                                                                                  \
+        .is_from_go = true, .is_open = true, .open_params = (count)                                                    \
+    }
+#define OURS(count)                                                                                                    \
+    {                                                                                                                  \
+        .is_open = true, .open_params = (count)                                                                        \
+    }
+static const struct {
+    bool is_from_go, is_open;
+    unsigned open_params;
+} exposure[METHOD_COUNT] = {
+    [METHOD_LEADER] = GO(0),
+    [METHOD_LEADER_WITH_ID] = GO(0),
+    [METHOD_LEADER_OVERRIDDEN] = GO(0),
+    [METHOD_ACTIVE] = GO(0),
+    [METHOD_PAUSED] = GO(0),
+    [METHOD_STOPPED] = GO(0),
+    [METHOD_SEQUENCER_HEALTHY] = GO(0),
+    [METHOD_CLUSTER_MEMBERSHIP] = GO(0),
+    [METHOD_HEALTH_STATUS] = GO(0),
+    [METHOD_RPC_MODULES] = GO(0),
+    [METHOD_OVERRIDE_LEADER] = GO(1),
+    [METHOD_PAUSE] = GO(0),
+    [METHOD_RESUME] = GO(0),
+    [METHOD_STOP] = GO(0),
+    [METHOD_TRANSFER_LEADER] = GO(0),
+    [METHOD_TRANSFER_LEADER_TO] = GO(2),
+    [METHOD_ADD_VOTER] = GO(3),
+    [METHOD_ADD_NONVOTER] = GO(3),
+    [METHOD_REMOVE_SERVER] = GO(2),
+    [METHOD_COMMIT] = GO(1),
+    [METHOD_DRAIN] = OURS(1),
+    [METHOD_UNDRAIN] = OURS(1),
+    [METHOD_DEMOTE_VOTER] = OURS(2),
+    [METHOD_RELOAD] = OURS(0),
+};
+#undef GO
+#undef OURS
+
 bool method_is_from_go(const struct method *m)
 {
-    static const bool is_from_go[METHOD_COUNT] = {
-        [METHOD_LEADER] = true,
-        [METHOD_LEADER_WITH_ID] = true,
-        [METHOD_LEADER_OVERRIDDEN] = true,
-        [METHOD_ACTIVE] = true,
-        [METHOD_PAUSED] = true,
-        [METHOD_STOPPED] = true,
-        [METHOD_SEQUENCER_HEALTHY] = true,
-        [METHOD_CLUSTER_MEMBERSHIP] = true,
-        [METHOD_HEALTH_STATUS] = true,
-        [METHOD_RPC_MODULES] = true,
-        [METHOD_OVERRIDE_LEADER] = true,
-        [METHOD_PAUSE] = true,
-        [METHOD_RESUME] = true,
-        [METHOD_STOP] = true,
-        [METHOD_TRANSFER_LEADER] = true,
-        [METHOD_TRANSFER_LEADER_TO] = true,
-        [METHOD_ADD_VOTER] = true,
-        [METHOD_ADD_NONVOTER] = true,
-        [METHOD_REMOVE_SERVER] = true,
-        [METHOD_COMMIT] = true,
-    };
-    return m->kind == KIND_PROXY || is_from_go[m->id];
+    return m->kind == KIND_PROXY || exposure[m->id].is_from_go;
+}
+
+int method_count_open_params(const struct method *m)
+{
+    if (m->kind == KIND_PROXY || m->access == ACCESS_READ)
+        return METHOD_PARAMS_MAX;
+    return exposure[m->id].is_open ? (int)exposure[m->id].open_params : -1;
 }

@@ -89,6 +89,9 @@ const struct method *method_find(const char *name);
 const struct method *method_get(enum method_id id);
 /* Returns whether the Go op-conductor also has the method. */
 bool method_is_from_go(const struct method *m);
+/* Returns how many parameters a remote caller may pass if the conductor has no tokens, or -1 if the method is closed to
+ * such a caller. */
+int method_count_open_params(const struct method *m);
 /* Returns whether conductor_onMember may forward the method to another member. */
 bool method_is_forwardable(const struct method *m);
 

@@ -127,6 +127,9 @@ bool http_request_has_priority(const struct http_request *req);
 /* Returns whether the request arrived on a listener that has an admission callback (http_guard_fn). A true result
  * implies that the callback admitted the client. */
 bool http_request_is_guarded(const struct http_request *req);
+/* Returns whether both ends of the connection have a loopback address, and no header shows that a proxy has passed the
+ * request on. */
+bool http_request_is_from_loopback(const struct http_request *req);
 /* Writes the client's IP address without the port, or "" for a Unix socket or a closed connection. */
 void http_request_peer(const struct http_request *req, char *ret, size_t size);
 /* Gets the user ID of a client that connected through a Unix socket. Returns false for other connections. */

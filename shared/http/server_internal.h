@@ -91,7 +91,8 @@ enum http_conn_state {
     CONN_CLOSED,    /* libuv is closing the connection's handle. */
 };
 
-enum http_peer_location { HTTP_PEER_UNKNOWN, HTTP_PEER_LOCAL, HTTP_PEER_REMOTE };
+/* HTTP_PEER_LOCAL is a client on this machine that has not connected from one loopback address to another. */
+enum http_peer_location { HTTP_PEER_UNKNOWN, HTTP_PEER_LOOPBACK, HTTP_PEER_LOCAL, HTTP_PEER_REMOTE };
 
 struct http_conn {
     struct http_conn *next, **link; /* `link` is the address of the list pointer that points to this connection. */
@@ -234,8 +235,9 @@ void http_conn_peer(const struct http_conn *c, char *ret, size_t size);
 /* Returns whether the connection uses plaintext and comes from another machine, so that its traffic can be read on the
  * network. */
 bool http_conn_is_remote_plaintext(struct http_conn *c);
-/* Returns whether a connection between these two addresses stays on this machine. The function is pure. */
-bool http_peer_is_local(const struct sockaddr_storage *peer, const struct sockaddr_storage *own);
+enum http_peer_location http_conn_locate_peer(struct http_conn *c);
+/* Returns where the client of a connection between these two addresses is. The function is pure. */
+enum http_peer_location http_peer_locate(const struct sockaddr_storage *peer, const struct sockaddr_storage *own);
 
 /* ---- server_tls.c ---- */
 /* Decrypts all pending input of c->tls, and passes the plaintext to http_conn_receive. */

@@ -30,11 +30,19 @@ static struct in6_addr as_ipv6(const struct sockaddr_storage *addr)
     return v6.sin6_addr;
 }
 
-bool http_peer_is_local(const struct sockaddr_storage *peer, const struct sockaddr_storage *own)
+static bool is_loopback(const struct in6_addr *addr)
+{
+    return IN6_IS_ADDR_LOOPBACK(addr) || (IN6_IS_ADDR_V4MAPPED(addr) && addr->s6_addr[12] == IN_LOOPBACKNET);
+}
+
+/* Loopback needs both ends. A service mesh's sidecar passes remote clients on from a loopback address such as
+ * 127.0.0.6, but to the address of the pod. */
+enum http_peer_location http_peer_locate(const struct sockaddr_storage *peer, const struct sockaddr_storage *own)
 {
     const struct in6_addr from = as_ipv6(peer), to = as_ipv6(own);
-    return IN6_IS_ADDR_LOOPBACK(&from) || (IN6_IS_ADDR_V4MAPPED(&from) && from.s6_addr[12] == IN_LOOPBACKNET) ||
-           memcmp(&from, &to, sizeof from) == 0;
+    if (is_loopback(&from) && is_loopback(&to))
+        return HTTP_PEER_LOOPBACK;
+    return is_loopback(&from) || memcmp(&from, &to, sizeof from) == 0 ? HTTP_PEER_LOCAL : HTTP_PEER_REMOTE;
 }
 
 static enum http_peer_location find_location(const struct http_conn *c)
@@ -46,14 +54,17 @@ static enum http_peer_location find_location(const struct http_conn *c)
     if (uv_tcp_getpeername(&c->uv.tcp, (struct sockaddr *)&peer, &peer_len) < 0 ||
         uv_tcp_getsockname(&c->uv.tcp, (struct sockaddr *)&own, &own_len) < 0)
         return HTTP_PEER_REMOTE;
-    return http_peer_is_local(&peer, &own) ? HTTP_PEER_LOCAL : HTTP_PEER_REMOTE;
+    return http_peer_locate(&peer, &own);
+}
+
+enum http_peer_location http_conn_locate_peer(struct http_conn *c)
+{
+    if (c->peer_location == HTTP_PEER_UNKNOWN)
+        c->peer_location = find_location(c);
+    return c->peer_location;
 }
 
 bool http_conn_is_remote_plaintext(struct http_conn *c)
 {
-    if (c->tls != NULL)
-        return false;
-    if (c->peer_location == HTTP_PEER_UNKNOWN)
-        c->peer_location = find_location(c);
-    return c->peer_location == HTTP_PEER_REMOTE;
+    return c->tls == NULL && http_conn_locate_peer(c) == HTTP_PEER_REMOTE;
 }

@@ -106,6 +106,13 @@ bool http_request_is_guarded(const struct http_request *req)
     return req->conn != NULL && req->conn->is_guarded;
 }
 
+bool http_request_is_from_loopback(const struct http_request *req)
+{
+    return req->conn != NULL && http_conn_locate_peer(req->conn) == HTTP_PEER_LOOPBACK &&
+           http_request_header(req, "forwarded") == NULL && http_request_header(req, "x-forwarded-for") == NULL &&
+           http_request_header(req, "x-real-ip") == NULL;
+}
+
 void http_request_peer(const struct http_request *req, char *ret, size_t size)
 {
     ret[0] = '\0';

@@ -387,12 +387,6 @@ static int check_secret(const struct check *c)
     struct options *o = c->opts;
     struct stat st;
     char error[512];
-    if (o->jwt_secret_path[0] == '\0' && !url_host_is_loopback(o->rpc_host))
-        options_warn(
-            o, "",
-            "Anyone who can reach the RPC port can stop the chain. Use tokens (--rpc.jwt-secret), or keep port "
-            "%u on a private network",
-            o->rpc_port);
     if (o->jwt_secret_path[0] == '\0')
         return 0;
     int count = jwt_secrets_read(o->jwt_secret_path, o->jwt_secrets, error, sizeof error);
@@ -402,6 +396,23 @@ static int check_secret(const struct check *c)
     if (stat(o->jwt_secret_path, &st) == 0 && (st.st_mode & S_IROTH) != 0)
         options_warn(o, "", "Every user of this machine can read the JWT secret %.300s: run chmod o-r on it",
                      o->jwt_secret_path);
+    return 0;
+}
+
+/* Go has no such check, so it runs after all of those that Go has. */
+static int check_rpc_exposure(const struct check *c)
+{
+    struct options *o = c->opts;
+    if (o->jwt_secret_path[0] != '\0' || url_host_is_loopback(o->rpc_host))
+        return 0;
+    if (given_text(c->given, "rpc.addr") == NULL)
+        return FAIL_CONFIG(c, "the RPC port would take commands from the whole network. Either require tokens with "
+                              "--rpc.jwt-secret, or choose who may call without one with --rpc.addr: 127.0.0.1, a "
+                              "private address, or 0.0.0.0 behind a firewall");
+    options_warn(o, "",
+                 "Anyone who can reach the RPC port can stop the chain. Use tokens (--rpc.jwt-secret), or keep port "
+                 "%u on a private network",
+                 o->rpc_port);
     return 0;
 }
 
@@ -566,7 +577,7 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_engine(&c) != 0 || check_boost(&c) != 0 || check_health(&c) != 0 || check_raft(&c) != 0 ||
         check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
         options_check_replica(opts, given, err, err_size) != 0 || check_shadow(&c) != 0 ||
-        options_read_l1(opts, given, err, err_size) != 0)
+        options_read_l1(opts, given, err, err_size) != 0 || check_rpc_exposure(&c) != 0)
         return OC_ESYNTAX;
     find_l1_proxy(&c);
     options_read_safe_lag(opts, given);

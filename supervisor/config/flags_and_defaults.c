@@ -108,6 +108,9 @@ const struct flag flag_table[] = {
     {"node.kind", FLAG_CLIENT, GROUP_NODE, NEED_NO, "KIND", "auto",
      "Type of the consensus client at node.rpc: " CLIENT_KINDS_TEXT ". With auto, the conductor detects the type; "
      "unknown applies no client-specific workarounds.", FIELD(node_kind)},
+    {"node.accept-unsafe-reorgs", FLAG_BOOL, GROUP_NODE, NEED_NO, NULL, "false",
+     "Let an unmanaged kona-node sequence, although it forks the chain when its conductor crashes.",
+     FIELD(node_accepts_reorgs)},
     {"engine.rpc", FLAG_STRING, GROUP_NODE, NEED_NO, "URL", "",
      "URL of the execution client's Engine API. It is used to replay blocks that cannot be sent through op-node, such "
      "as those above its RPC request limit.", FIELD_THAT(URL_KEY, engine_rpc)},
@@ -179,7 +182,7 @@ const struct flag flag_table[] = {
      "Timeout of a rollup-boost health check.", FIELD_THAT(RELOADS, boost_timeout_ms)},
     /* ---- RPC ---- */
     {"rpc.addr", FLAG_STRING, GROUP_RPC, NEED_NO, "HOST", "0.0.0.0",
-     "Address on which the JSON-RPC server listens.", FIELD(rpc_host)},
+     "Address on which the JSON-RPC server listens. It must be set unless rpc.jwt-secret is.", FIELD(rpc_host)},
     {"rpc.port", FLAG_INT, GROUP_RPC, NEED_NO, "PORT", "8545",
      "Port on which the JSON-RPC server listens; 0 picks a free port.", FIELD(rpc_port)},
     {"rpc.enable-proxy", FLAG_BOOL, GROUP_RPC, NEED_NO, NULL, "true",

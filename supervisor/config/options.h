@@ -75,6 +75,7 @@ struct options {
     char node_rpc[CONFIG_URL_SIZE];
     char execution_rpc[CONFIG_URL_SIZE];
     enum client_kind node_kind;
+    bool node_accepts_reorgs;
     char engine_rpc[CONFIG_URL_SIZE]; /* The Engine API's URL, or "" if not set. */
     char engine_secret_path[CONFIG_PATH_SIZE];
     uint8_t engine_secret[JWT_SECRET_BYTES]; /* The secret read from engine_secret_path. */

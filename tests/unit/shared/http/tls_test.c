@@ -290,23 +290,24 @@ static void test_who_is_on_this_machine(void **state)
 {
     static const struct {
         const char *peer, *own;
-        bool is_here;
+        enum http_peer_location location;
     } cases[] = {
-        {"127.0.0.1", "127.0.0.1", true},
-        {"127.9.9.9", "192.0.2.1", true},
-        {"192.0.2.1", "192.0.2.1", true},
-        {"192.0.2.2", "192.0.2.1", false},
-        {"192.0.2.127", "127.0.0.1", false}, /* through a forwarded port */
-        {"::1", "2001:db8::1", true},
-        {"::ffff:127.0.0.2", "::ffff:127.0.0.1", true},
-        {"::ffff:192.0.2.2", "::ffff:192.0.2.1", false},
-        {"2001:db8::1", "2001:db8::1", true},
-        {"2001:db8::7f00:1", "2001:db8::1", false},
+        {"127.0.0.1", "127.0.0.1", HTTP_PEER_LOOPBACK},
+        {"127.9.9.9", "192.0.2.1", HTTP_PEER_LOCAL},
+        {"192.0.2.1", "192.0.2.1", HTTP_PEER_LOCAL},
+        {"192.0.2.2", "192.0.2.1", HTTP_PEER_REMOTE},
+        {"192.0.2.127", "127.0.0.1", HTTP_PEER_REMOTE}, /* through a forwarded port */
+        {"::1", "2001:db8::1", HTTP_PEER_LOCAL},
+        {"::1", "::1", HTTP_PEER_LOOPBACK},
+        {"::ffff:127.0.0.2", "::ffff:127.0.0.1", HTTP_PEER_LOOPBACK},
+        {"::ffff:192.0.2.2", "::ffff:192.0.2.1", HTTP_PEER_REMOTE},
+        {"2001:db8::1", "2001:db8::1", HTTP_PEER_LOCAL},
+        {"2001:db8::7f00:1", "2001:db8::1", HTTP_PEER_REMOTE},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct sockaddr_storage peer = address(cases[i].peer), to = address(cases[i].own);
-        if (http_peer_is_local(&peer, &to) != cases[i].is_here)
+        if (http_peer_locate(&peer, &to) != cases[i].location)
             fail_msg("%s to %s", cases[i].peer, cases[i].own);
     }
 }

@@ -12,7 +12,9 @@
 #include <cmocka.h>
 
 #define KEY "5ec2e7"
-#define WITNESS "--consensus.addr=127.0.0.1 --consensus.port 1 --raft.server.id w --raft.storage.dir /r --raft.witness "
+#define WITNESS                                                                                                        \
+    "--consensus.addr=127.0.0.1 --consensus.port 1 --raft.server.id w --raft.storage.dir /r --raft.witness "           \
+    "--rpc.addr=::1 "
 #define QUIET "--rpc.addr=127.0.0.1 "
 
 static struct parsed parsed;

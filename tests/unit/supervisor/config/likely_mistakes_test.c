@@ -21,6 +21,7 @@ static enum options_outcome parse(const char *argument, const char *variable)
                           "--healthcheck.interval=1",
                           "--healthcheck.unsafe-interval=60",
                           "--healthcheck.min-peer-count=1",
+                          "--rpc.addr=127.0.0.1",
                           argument,
                           NULL};
     const char *envp[] = {variable, NULL};

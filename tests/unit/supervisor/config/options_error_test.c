@@ -37,6 +37,8 @@ static const struct error_case error_cases[] = {
     {REQUIRED "--rpc.port", "", OPTIONS_USAGE_ERROR, {"flag needs an argument: -rpc.port"}},
     {REQUIRED "--paused false", "", OPTIONS_USAGE_ERROR, {"unexpected argument \"false\"", "--paused=false"}},
     {REQUIRED "stray --paused", "", OPTIONS_USAGE_ERROR, {"unexpected argument \"stray\"", "'--'"}},
+    {WITHOUT_RPC_ADDR, "", OPTIONS_CONFIG_ERROR, {"--rpc.jwt-secret", "--rpc.addr"}},
+    {WITHOUT_RPC_ADDR, "OP_CONDUCTOR_RPC_JWT_SECRET=", OPTIONS_CONFIG_ERROR, {"--rpc.jwt-secret", "--rpc.addr"}},
     {REQUIRED "--raft.server.id=", "", OPTIONS_CONFIG_ERROR, {"missing raft server ID", "--raft.server.id"}},
     {REQUIRED "--raft.server.id=a/b", "", OPTIONS_CONFIG_ERROR, {"a/b"}},
     {REQUIRED "--raft.storage.dir=", "", OPTIONS_CONFIG_ERROR, {"missing raft storage directory"}},
@@ -183,12 +185,13 @@ static void test_rules(void **state)
     assert_int_equal(p.opts.rpc_port, 8545);
     assert_int_equal(p.opts.election_timeout_ms, 300);
     parsed_free(&p);
-    assert_int_equal(parse_line(&p, REQUIRED, "OP_CONDUCTOR_RPC_ADDR="), OPTIONS_CONFIG_ERROR);
+    assert_int_equal(parse_line(&p, WITHOUT_RPC_ADDR, "OP_CONDUCTOR_RPC_ADDR="), OPTIONS_CONFIG_ERROR);
+    assert_non_null(strstr(p.report.error, "--rpc.addr is empty"));
     parsed_free(&p);
     /* A witness needs no node. */
     assert_int_equal(parse_line(&p,
                                 "--consensus.addr [::1] --consensus.port 0 --raft.server.id w --raft.storage.dir /tmp "
-                                "--raft.witness",
+                                "--raft.witness --rpc.addr ::1",
                                 ""),
                      OPTIONS_RUN);
     assert_string_equal(p.opts.consensus_host, "::1");

@@ -18,8 +18,6 @@
 
 #include <cmocka.h>
 
-#define WORDS_MAX 64
-
 extern const struct CMUnitTest options_error_tests[];
 extern const size_t options_error_test_count;
 extern const struct CMUnitTest l1_endpoint_tests[];
@@ -42,13 +40,12 @@ static size_t split(char *text, const char *separators, char **words)
 
 enum options_outcome parse_line(struct parsed *p, const char *line, const char *env)
 {
-    char env_copy[2048];
-    char *argv[WORDS_MAX] = {(char *)"op-conductor"}, *envp[WORDS_MAX];
     snprintf(p->line, sizeof p->line, "%s", line);
-    snprintf(env_copy, sizeof env_copy, "%s", env);
-    size_t n = split(p->line, " ", argv + 1);
-    split(env_copy, "|", envp);
-    return options_parse((int)n + 1, argv, envp, false, &p->opts, &p->report);
+    snprintf(p->env, sizeof p->env, "%s", env);
+    p->argv[0] = (char *)"op-conductor";
+    size_t n = split(p->line, " ", p->argv + 1);
+    split(p->env, "|", p->envp);
+    return options_parse((int)n + 1, p->argv, p->envp, false, &p->opts, &p->report);
 }
 
 void parsed_free(struct parsed *p)
@@ -97,6 +94,7 @@ static const struct value_case value_cases[] = {
     {"node.rpc", "http://node:1", NULL, NULL},
     {"execution.rpc", "https://el:2/path", NULL, NULL},
     {"node.kind", "kona-node", "geth", NULL},
+    {"node.accept-unsafe-reorgs", "true", "maybe", NULL},
     {"engine.rpc", "http://el:8551", NULL, "--engine.jwt-secret=" JWT_SECRET_FILE},
     {"engine.jwt-secret", JWT_SECRET_FILE, NULL, "--engine.rpc=http://el:8551"},
     {"supervisor.rpc", "http://sup:3", NULL, NULL},

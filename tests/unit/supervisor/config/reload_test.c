@@ -39,7 +39,7 @@ static enum options_outcome start(const char *environment, const char *argument)
     char text[2048];
     snprintf(text, sizeof text,
              V "CONSENSUS_ADDR=127.0.0.1\n" V "CONSENSUS_PORT=1\n" V "RAFT_SERVER_ID=a\n" V "RAFT_STORAGE_DIR=/a\n" V
-               "NODE_RPC=http://n:1\n" V "HEALTHCHECK_UNSAFE_INTERVAL=9\n" V "CONFIG=%s\n%s",
+               "NODE_RPC=http://n:1\n" V "HEALTHCHECK_UNSAFE_INTERVAL=9\n" V "RPC_ADDR=::1\n" V "CONFIG=%s\n%s",
              path, environment);
     snprintf(last, sizeof last, "%s", argument != NULL ? argument : "");
     argv[2] = argument != NULL ? last : NULL;
