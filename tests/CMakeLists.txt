@@ -1,4 +1,11 @@
 if(BUILD_TESTING)
+  # The programs alone also build with Debian's older tools (CONTRIBUTING.md). The fuzz targets need clang.
+  if(CMAKE_VERSION VERSION_LESS 4.4 OR
+     NOT (OC_FUZZ OR (CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 16)))
+    message(FATAL_ERROR "The tests need GCC 16 and CMake 4.4, or later, but this is ${CMAKE_C_COMPILER_ID} "
+                        "${CMAKE_C_COMPILER_VERSION} and CMake ${CMAKE_VERSION}. Put newer ones on PATH as cc and cmake, and "
+                        "delete ${CMAKE_BINARY_DIR}. To build only the programs, use the preset release.")
+  endif()
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 endif()
 

@@ -41,10 +41,8 @@ jobs:
           fetch-depth: 0 # The test of the public identifiers reads the history.
       - name: Let git read a checkout that another user owns
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/toolchain # Its micromamba also provides helm and actionlint.
 
-      - name: Install micromamba, which provides helm and actionlint
-        if: endsWith(matrix.command, 'linters')
-        uses: mamba-org/setup-micromamba@v3
       - name: Restore the record of the files that have passed clang-tidy
         if: endsWith(matrix.command, 'linters')
         uses: actions/cache@v6

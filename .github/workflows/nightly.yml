@@ -23,13 +23,14 @@ jobs:
       matrix:
         campaign: [seeds, mutations, fuzzing, tests, soak, machines]
     steps:
-      - name: Install what the checkout needs
-        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - name: Install what the checkout and micromamba need
+        run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The test of the public identifiers reads the history.
       - name: Let git read a checkout that another user owns
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/toolchain
       - run: packaging/install-deps --tests
 
       - name: Simulate seeds that no earlier night has used

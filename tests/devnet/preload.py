@@ -12,7 +12,7 @@ def build(source, directory):
     """Compiles `source` to a shared library in `directory`, unless it is there. Returns its path."""
     library = pathlib.Path(directory) / f"{pathlib.Path(source).stem}.so"
     if not library.exists():
-        subprocess.run(["cc", "-D_GNU_SOURCE", "-std=c17", "-shared", "-fPIC", "-O1", "-o", library, source], check=True,
+        subprocess.run(["cc", "-D_GNU_SOURCE", "-std=c23", "-shared", "-fPIC", "-O1", "-o", library, source], check=True,
                        timeout=60)
     return library
 

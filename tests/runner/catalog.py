@@ -8,8 +8,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# Debian's pytest is for Debian's Python. Another one on PATH is also often behind a wrapper that is slow to start.
-PYTHON = "/usr/bin/python3"
+PYTHON = str(ROOT / "tests/python")
 # For each label of ctest, the command that runs such a test, and the stage. tests/CMakeLists.txt describes the labels.
 PLACES = {"": ("run", "unit"), "cluster": ("run", "production"), "live": ("check", "production"),
           "linters": ("check", "linters"), "simulators": ("check", "simulators")}

@@ -38,11 +38,6 @@ def prepare_environment():
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1:halt_on_error=1")
     # The simulator is no part of the product, and its own tests run it with sanitizers.
     os.environ["OC_SIMULATOR"] = str(pathlib.Path("build/release/bin/op-node-sim").absolute())
-    python = pathlib.Path("build/python/python3").absolute()
-    python.parent.mkdir(parents=True, exist_ok=True)
-    if not python.is_symlink():
-        python.symlink_to(catalog.PYTHON)
-    os.environ["PATH"] = f"{python.parent}:{os.environ['PATH']}"
 
 
 def require(job):

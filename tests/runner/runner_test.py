@@ -9,12 +9,14 @@ import signal
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 import catalog
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPIED = (".ci/run", "CMakePresets.json", "pytest.ini", "tests/run", "tests/check", "tests/in-background",
-          "tests/conftest.py", "tests/allowed_skips.toml", "tests/unit/select_case.c")
+          "tests/conftest.py", "tests/allowed_skips.toml", "tests/unit/select_case.c", ".python-version",
+          "tests/python", "tests/requirements.txt")
 # Each test records that it ran. One of ctest then runs NAME.sh if that file exists.
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(miniature C)
@@ -79,6 +81,8 @@ class RunnerTest(unittest.TestCase):
         self.write("CMakeLists.txt", PROJECT)
         self.write("tests/new_suite/marked.py", PYTHON_TESTS)
         (self.root / "tmp").mkdir()
+        (self.root / "build").mkdir()
+        (self.root / "build/venv").symlink_to(ROOT / "build/venv")
 
     def write(self, name, text):
         path = self.root / name
@@ -107,6 +111,12 @@ class RunnerTest(unittest.TestCase):
         listed = re.findall(r"^ +- (tests/.*)", (ROOT / ".github/workflows/ci.yml").read_text(), re.M)
         self.assertEqual(set(listed), wanted)
         self.expect(0, ["failover", "live"], "tests/check", "--stage", "production")
+
+    def test_an_older_python_is_refused(self):
+        (self.root / "build/venv").unlink()
+        self.write("old/python3", "#!/bin/sh\necho 3.9\n").chmod(0o755)
+        with unittest.mock.patch.dict(os.environ, PATH=f"{self.root}/old:{os.environ['PATH']}"):
+            self.assertRegex(self.expect(1, [], "tests/run"), r"need Python 3\.\d+ or later .* that is 3\.9")
 
     def test_names(self):
         self.expect(0, ["failover", "linters", "long", "cell[a.c]", "unmarked", "plain"], "tests/run", "failover",

@@ -6,6 +6,8 @@ add_test(NAME static.clang_tidy COMMAND python3 ${here}/clang_tidy.py ${CMAKE_BI
 add_test(NAME static.clang_tidy_test COMMAND python3 -B ${here}/clang_tidy_test.py)
 add_test(NAME static.cppcheck COMMAND sh ${here}/cppcheck.sh)
 add_test(NAME static.shellcheck COMMAND sh ${here}/shellcheck.sh)
+add_test(NAME static.debian_tools COMMAND python3 ${here}/debian_tools.py)
+set_tests_properties(static.debian_tools PROPERTIES SKIP_RETURN_CODE 77)
 add_test(NAME static.dialect COMMAND python3 ${here}/dialect.py)
 add_test(NAME static.libraft_fields COMMAND python3 ${here}/libraft_fields.py)
 add_test(NAME static.python COMMAND python3 ${here}/python_files.py)

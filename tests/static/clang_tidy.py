@@ -19,6 +19,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("supervisor", "consensus", "healthd", "rpcd", "shared", "packaging", "tests")
 EXEMPT = "tests/static/clang_tidy_exempt.txt"
+# It overrides GCC's -std=c23, which Debian 12's clang knows only by this name.
+STANDARD = "-std=c2x"
 # The analyzer walks through a large heap. It is a fifth faster if malloc takes that in large steps and huge pages.
 TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.mmap_threshold=33554432"
 
@@ -42,7 +44,7 @@ def list_units(root, build):
     # This build has no command for a fuzz target, a library that a test compiles itself, or a header.
     compiled = {file for file, *_ in first}
     for file in (str(path) for path in list_checked_test_files(root, "*.[ch]") if str(path) not in compiled):
-        command = shlex.join(["cc", "-xc", "-std=c17", "-D_GNU_SOURCE", f"-I{root}", "-o", "unused.o", "-c", file])
+        command = shlex.join(["cc", "-xc", "-std=c23", "-D_GNU_SOURCE", f"-I{root}", "-o", "unused.o", "-c", file])
         first[(file,)] = {"directory": str(build), "file": file, "command": command}
     return list(first.values())
 
@@ -81,7 +83,7 @@ def check_unit(root, build, unit, shown_headers):
         return None
     headers, begin = record.with_suffix(".d"), time.time()
     done = subprocess.run([program, "-quiet", f"--config-file={checks}", f"--header-filter={shown_headers}",
-                           unit["file"], "--", *flags_of(unit), f"-Wp,-MD,{headers}"],
+                           unit["file"], "--", *flags_of(unit), STANDARD, f"-Wp,-MD,{headers}"],
                           cwd=unit["directory"], check=False, capture_output=True, text=True,
                           env={**os.environ, "GLIBC_TUNABLES": TUNABLES})
     if done.returncode != 0:

@@ -12,8 +12,8 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 EXEMPT = "tests/static/python_exempt.txt"
-# Debian's packages are for Debian's Python, which need not be the first on PATH. -I keeps the user's modules out.
-PYTHON = ["/usr/bin/python3", "-I"]
+# -I keeps the user's modules out.
+PYTHON = [str(ROOT / "tests/python"), "-I"]
 NOT_SOURCES = (".git", "build", "devnet")  # at the top only
 
 
@@ -44,7 +44,7 @@ def check(root):
     # Also if there is no file for a tool: it must not be missed only when the first one comes.
     missing = [tool for tool in ("flake8", "mypy") if complaints(root, tool, "--version")]
     if missing:
-        return [f"{tool} is missing: run packaging/install-deps --tests" for tool in missing]
+        return [f"{tool} is missing: delete build/venv, and run this again" for tool in missing]
     lines = (root / EXEMPT).read_text(encoding="utf-8").splitlines()
     exempt = {line for line in lines if line and not line.startswith("#")}
     found = set(python_files(root))
