@@ -90,6 +90,7 @@ static bool close_all(struct node *n)
     channels_free(n->channels);
     member_changes_close(&n->member_changes);
     formation_close(&n->formation);
+    halt_superseded_close(&n->superseded);
     peers_free(n->core.peers);
     uv_close((uv_handle_t *)&n->timer, NULL);
     uv_close((uv_handle_t *)&n->prepare, NULL);

@@ -107,12 +107,15 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
     const struct block_id *head = state_head(n->core.state);
     const struct block_id before = head != NULL ? *head : (struct block_id){0};
     const enum halt_kind halt = (enum halt_kind)state_orders(n->core.state)->halt.kind;
+    const bool was_superseded = halt_is_of_superseded_cluster(&state_orders(n->core.state)->halt);
     struct msg_head_event rewind;
     struct leader_view view;
     bool is_rewind = report_move_prepare(&n->core, e, &rewind);
     enum proposal_result result = state_apply(n->core.state, index, e);
-    if (result == PROPOSAL_ORDERS_ONLY && is_live_entry(n, index))
+    if (result == PROPOSAL_ORDERS_ONLY && is_live_entry(n, index)) {
+        halt_superseded_on_orders(&n->core, &n->superseded, was_superseded);
         orders_report_applied(&n->core, index, halt);
+    }
     if (result != PROPOSAL_ACCEPTED || block_id_equal(&before, state_head(n->core.state)))
         return result;
     const uint64_t now_ms = clock_mono_ms();
@@ -122,8 +125,10 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
         n->core.built_first = state_head(n->core.state)->number;
     }
     acknowledgements_note_head(&n->commits.acknowledgements, index, term);
-    if (is_live_entry(n, index))
+    if (is_live_entry(n, index)) {
         advice_note_new_head(&n->rewind, before.number);
+        halt_superseded_on_head(&n->core, &n->superseded, is_rewind);
+    }
     /* The shared page shows where op-node's head lies relative to the committed chain (head_position). That position is
      * recomputed now, so that the page never pairs the new consensus head with an outdated position. For example,
      * op-node can receive a replacement block by gossip before this node applies it, and then counts as diverged. If

@@ -65,6 +65,14 @@ static void note_duration(const struct core *core, struct commits *commits, cons
     slow_commits_note(&commits->slow, &ended);
 }
 
+/* Returns whether another cluster may have a different block at the height of a block that this one has committed. That
+ * happens if the commit was in flight when this node froze, or if op-node retries such a commit. */
+static bool may_have_rival(const struct core *core)
+{
+    struct orders scratch;
+    return core_is_in_doubt(core) || halt_is_of_superseded_cluster(&core_find_newest_orders(core, &scratch)->halt);
+}
+
 static void finish(struct core *core, struct log_wait *w, int rc)
 {
     struct commits *commits = w->ctx;
@@ -76,6 +84,10 @@ static void finish(struct core *core, struct log_wait *w, int rc)
     if (rc == 0 && !is_block_committed(core, p)) {
         rc = OC_ECONFLICT;
         text = "the unsafe head moved before the payload was applied";
+    }
+    if (rc == 0 && may_have_rival(core)) {
+        rc = core_is_in_doubt(core) ? OC_ENOTYET : OC_EHALTED;
+        text = "the payload is not acknowledged, because another cluster may have continued the chain";
     }
     acknowledgements_answer(&commits->acknowledgements, w->term, p->block.hash, rc == 0);
     if (rc == 0 && core_view(core).term == w->term) {

@@ -9,7 +9,7 @@
  *    differs when the entry is applied.
  * 4. The commit succeeds when this node has applied that entry, and the state machine has accepted it. It fails when
  *    the entry is known to be lost, when a snapshot has skipped it, or at the deadline. In the last two cases the entry
- *    may be committed all the same.
+ *    may be committed all the same. It also fails if the cluster may be superseded (rules/superseded.h).
  *
  * The end of the term does not fail the commit. Suppose that the followers store the entry, hear nothing more, and
  * elect a leader. That leader commits the block and builds on it, but only the op-node that built the block signs and

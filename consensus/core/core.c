@@ -38,6 +38,11 @@ void core_clear_dirty(struct core *core)
     core->is_dirty = false;
 }
 
+void core_set_doubt(struct core *core, uint64_t from_ms)
+{
+    core->doubt_from_ms = from_ms;
+}
+
 void core_apply_settings(struct core *core, const struct config_consensus *config)
 {
     core->config.replace_voter_after_ms = config->replace_voter_after_ms;

@@ -51,6 +51,7 @@ struct core {
     uint64_t head_changed_ms;           /* When the consensus head last changed, or the time of startup. */
     uint64_t built_term, built_first;   /* See struct page_consensus. */
     uint64_t burst_began_ms;            /* When the latest burst of closely spaced consensus head changes began. */
+    uint64_t doubt_from_ms;             /* See core_set_doubt. It is 0 until that is first called. */
     bool has_logged_block;              /* The log has contained a block, applied or not. */
     bool was_member_before_first_block; /* At some time since startup, this server was in the cluster and had no block.
                                          */
@@ -63,6 +64,9 @@ struct core {
 
 /* ---- queries ---- */
 
+/* Whether another cluster may have continued the chain without this node's knowledge (rules/superseded.h). */
+bool core_is_in_doubt(const struct core *core);
+/* Returns the driver's view, except that a leader in doubt is not ready. */
 struct driver_view core_view(const struct core *core);
 /* Returns the newest configuration in the log, which may be uncommitted. */
 const struct membership *core_membership(const struct core *core);
@@ -121,6 +125,9 @@ void core_exit(struct core *core, int code);
 /* Makes the event loop publish the worker's state before it sleeps. */
 void core_mark_dirty(struct core *core);
 void core_clear_dirty(struct core *core);
+/* Puts this node in doubt from a time on clock_boot_ms. A time in the future covers a freeze, after which a commit
+ * may be handled before anything else has noticed the freeze. */
+void core_set_doubt(struct core *core, uint64_t from_ms);
 /* Applies a reloaded configuration. Only --raft.replace-voter-after can change without a restart of this worker. */
 void core_apply_settings(struct core *core, const struct config_consensus *config);
 /* Records the time at which an applied entry has changed the consensus head. */

@@ -2,14 +2,22 @@
 #include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"
 
 #include <stdio.h>
 
+bool core_is_in_doubt(const struct core *core)
+{
+    return core->doubt_from_ms != 0 && clock_boot_ms() >= core->doubt_from_ms;
+}
+
 struct driver_view core_view(const struct core *core)
 {
-    return driver_view(core->driver);
+    struct driver_view view = driver_view(core->driver);
+    view.leader_ready = view.leader_ready && !core_is_in_doubt(core);
+    return view;
 }
 
 const struct membership *core_membership(const struct core *core)

@@ -9,9 +9,8 @@
 
 #define MAGIC_BYTES 8
 #define FORMER_MEMBERS_MAGIC "OCFORMR1"
-#define DISMISSED_CLUSTERS_MAGIC "OCDISMS1"
 
-/* The body of the file `former`, which is the largest. Numbers are little-endian. */
+/* The body of the file `former`. Numbers are little-endian. */
 struct former_body {
     uint64_t forced_index, count;
     struct listed_member members[CLUSTER_SERVERS_MAX];
@@ -81,24 +80,5 @@ int former_members_read(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES], 
         memcpy(ret->list.members[i].name, body.members[i].name, SERVER_ID_SIZE - 1);
         memcpy(ret->list.members[i].address, body.members[i].address, SERVER_ADDR_SIZE - 1);
     }
-    return rc;
-}
-
-int dismissed_clusters_write(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES],
-                             const uint64_t ids[CLUSTER_SERVERS_MAX])
-{
-    uint64_t body[CLUSTER_SERVERS_MAX];
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        body[i] = htole64(ids[i]);
-    return write_note(dir_fd, DISMISSED_CLUSTERS_FILE, DISMISSED_CLUSTERS_MAGIC, cluster_id, body, sizeof body);
-}
-
-int dismissed_clusters_read(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES],
-                            uint64_t ret_ids[CLUSTER_SERVERS_MAX])
-{
-    const int rc = read_note(dir_fd, DISMISSED_CLUSTERS_FILE, DISMISSED_CLUSTERS_MAGIC, cluster_id, ret_ids,
-                             CLUSTER_SERVERS_MAX * sizeof *ret_ids);
-    for (unsigned i = 0; i < CLUSTER_SERVERS_MAX; i++)
-        ret_ids[i] = le64toh(ret_ids[i]);
     return rc;
 }

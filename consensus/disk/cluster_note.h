@@ -8,7 +8,6 @@
 #include "shared/config/member_list.h"
 
 #define FORMER_MEMBERS_FILE "former"
-#define DISMISSED_CLUSTERS_FILE "dismissed"
 
 /* The members that force-new-cluster has dropped. The file exists until the forced cluster commits its first block. The
  * Raft log cannot serve instead, because a snapshot replaces the old configuration. */
@@ -20,14 +19,9 @@ struct former_members {
 /* Adds the members of `m` other than `own_name`, as far as they fit and are not listed yet. */
 void former_members_add(struct former_members *f, const struct membership *m, const char *own_name);
 
-/* The writes return 0 or -errno. The reads return 0, OC_ECORRUPT or -errno, and their result is all zero unless the
- * file is valid and was written for this cluster. */
+/* The write returns 0 or -errno. The read returns 0, OC_ECORRUPT or -errno, and its result is all zero unless the file
+ * is valid and was written for this cluster. */
 int former_members_write(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES], const struct former_members *f);
 int former_members_read(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES], struct former_members *ret);
-/* The IDs of the other clusters that cannot supersede this one (rules/superseded.h), with 0 in the unused places. */
-int dismissed_clusters_write(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES],
-                             const uint64_t ids[CLUSTER_SERVERS_MAX]);
-int dismissed_clusters_read(int dir_fd, const uint8_t cluster_id[CLUSTER_ID_BYTES],
-                            uint64_t ret_ids[CLUSTER_SERVERS_MAX]);
 
 #endif

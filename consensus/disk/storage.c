@@ -100,16 +100,6 @@ void storage_forget_former_members(struct storage *s)
     (void)unlinkat(s->dir_fd, FORMER_MEMBERS_FILE, 0);
 }
 
-const uint64_t *storage_dismissed_clusters(const struct storage *s)
-{
-    return s->dismissed_clusters;
-}
-
-int storage_set_dismissed_clusters(struct storage *s, const uint64_t ids[CLUSTER_SERVERS_MAX])
-{
-    return dismissed_clusters_write(s->dir_fd, s->identity.id.cluster_id, ids);
-}
-
 int storage_force_new_cluster(struct storage *s, const struct membership *old, uint64_t self_id,
                               const char *self_address, uint64_t last_index)
 {

@@ -98,10 +98,6 @@ int storage_force_new_cluster(struct storage *s, const struct membership *old, u
 /* Returns the members that force-new-cluster has dropped, or NULL if it has not run or they were forgotten since. */
 const struct former_members *storage_former_members(const struct storage *s);
 void storage_forget_former_members(struct storage *s);
-/* Returns the CLUSTER_SERVERS_MAX IDs of dismissed clusters (cluster_note.h) that storage_open has found. */
-const uint64_t *storage_dismissed_clusters(const struct storage *s);
-/* Stores such IDs, and blocks until they are durable. Returns 0 or a negative code. */
-int storage_set_dismissed_clusters(struct storage *s, const uint64_t ids[CLUSTER_SERVERS_MAX]);
 /* Durably marks this server's log, snapshots and cluster membership as discarded. The next storage_open removes them,
  * which leaves a pristine directory (storage_is_pristine) with the same storage ID. */
 int storage_discard_cluster(struct storage *s);

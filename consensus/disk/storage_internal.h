@@ -11,7 +11,6 @@ struct storage {
     int dir_fd, lock_fd;
     struct identity_file identity;
     struct former_members former;
-    uint64_t dismissed_clusters[CLUSTER_SERVERS_MAX];
     struct meta meta;
     /* The `end` file, which holds the position of the last log entry so that the next start can detect a lost log tail.
      * It is saved after a write of several entries, when the disk is idle, every second under load, before entries are

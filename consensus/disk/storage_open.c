@@ -201,18 +201,14 @@ static int open_meta(struct storage *s, const char *name, const char *what, stru
     return rc != 0 ? storage_report(s, rc, "%s/%s (%s): %s", s->dir, name, what, err_text(rc)) : 0;
 }
 
-/* Raft does not need these files, so damage to them must not keep the only survivor from starting. */
-static void read_cluster_notes(struct storage *s)
+/* Raft does not need this file, so damage to it must not keep the only survivor from starting. */
+static void read_former_members(struct storage *s)
 {
-    int rc = former_members_read(s->dir_fd, s->identity.id.cluster_id, &s->former);
+    const int rc = former_members_read(s->dir_fd, s->identity.id.cluster_id, &s->former);
     if (rc != 0)
         LOG_WARN("Cannot read the list of former members, so this cluster does not look for them. Make sure that they "
                  "are stopped",
                  LOG_S("dir", s->dir), LOG_S("file", FORMER_MEMBERS_FILE), LOG_E(rc));
-    rc = dismissed_clusters_read(s->dir_fd, s->identity.id.cluster_id, s->dismissed_clusters);
-    if (rc != 0)
-        LOG_WARN("Cannot read the list of stray clusters, so one of them may halt this cluster", LOG_S("dir", s->dir),
-                 LOG_S("file", DISMISSED_CLUSTERS_FILE), LOG_E(rc));
 }
 
 int storage_open(const struct storage_options *options, struct storage **ret_storage, char ret_text[STORAGE_TEXT_SIZE])
@@ -250,7 +246,7 @@ int storage_open(const struct storage_options *options, struct storage **ret_sto
         storage_close(s);
         return rc;
     }
-    read_cluster_notes(s);
+    read_former_members(s);
     uint64_t bytes = options->segment_bytes > 0 ? options->segment_bytes : SEGMENT_DEFAULT_BYTES;
     segments_init(&s->segments, s->dir_fd, s->identity.salt, bytes < SEGMENT_MIN_BYTES ? SEGMENT_MIN_BYTES : bytes);
     s->is_pristine = s->meta.term == 0 && !s->identity.has_log;

@@ -2,7 +2,6 @@
 
 #include "consensus/core/core.h"
 #include "shared/base/clock.h"
-#include "shared/base/log.h"
 #include "shared/base/time_limits.h"
 
 #include <endian.h>
@@ -20,20 +19,12 @@ static uint64_t own_height(const struct core *core)
     return height != 0 ? height : UINT64_MAX;
 }
 
-void halt_superseded_start(const struct core *core, struct superseded_state *s)
+static uint64_t commit_span_ms(const struct superseded_state *s)
 {
-    superseded_restore(&s->heard, storage_dismissed_clusters(core->storage));
+    return superseded_commit_span_ms(s->block_ms != 0 ? s->block_ms : DEFAULT_BLOCK_TIME_MS, s->late_ms);
 }
 
-static void store_dismissals(struct core *core, const struct superseded_state *s)
-{
-    uint64_t ids[CLUSTER_SERVERS_MAX];
-    superseded_list_stored(&s->heard, ids);
-    const int rc = storage_set_dismissed_clusters(core->storage, ids);
-    if (rc != 0)
-        LOG_WARN("Cannot store that this cluster was working beside another one, so it may halt after a restart",
-                 LOG_S("dir", core->config.storage_dir), LOG_E(rc));
-}
+/* ---- evidence ---- */
 
 void halt_superseded_on_hello(const struct core *core, struct superseded_state *s, const struct frame_hello *hello)
 {
@@ -50,34 +41,150 @@ void halt_superseded_on_hello(const struct core *core, struct superseded_state *
     memcpy(&other.id, hello->cluster_id, sizeof other.id);
     other.id = le64toh(other.id);
     snprintf(other.name, sizeof other.name, "%s", hello->name);
-    superseded_note(&s->heard, &other, true, clock_mono_ms());
+    superseded_note_cluster(&s->rule, &other, true, clock_boot_ms());
+    /* A hypervisor may stop all clocks of a paused machine. Such a freeze shows only in that the server seems to have
+     * been a member a moment ago, and yet has had the time to commit blocks in another cluster. */
+    const uint64_t contact_ms = peers_contact_ms(core->peers, hello->raft_id);
+    if (other.is_forced == 0 && other.height > own_height(core) && contact_ms != 0 &&
+        clock_mono_ms() < contact_ms + LIMIT_ABSENCE_MS)
+        superseded_note_stop(&s->rule);
 }
 
 void halt_superseded_on_status_report(const struct core *core, struct superseded_state *s,
                                       struct msg_status_report *report)
 {
-    const struct other_cluster_report *other = superseded_find_to_report(&s->heard, own_height(core), clock_mono_ms());
+    const struct other_cluster_report *other = superseded_find_to_report(&s->rule, own_height(core), clock_boot_ms());
     s->block_ms = report->block_ms;
-    s->clock_error_ms = report->clock_error_ms;
+    s->late_ms = report->late_ms;
     if (other != NULL)
         report->split_brain.other_cluster = *other;
 }
 
+void halt_superseded_on_head(const struct core *core, struct superseded_state *s, bool is_rewind)
+{
+    const uint64_t height = state_head(core->state)->number + 1;
+    if (is_rewind)
+        superseded_note_rewind(&s->rule, height);
+    else if (state_head_payload(core->state) != NULL) /* An adopted head has none, and nobody has committed it. */
+        superseded_note_block(&s->rule, height, commit_span_ms(s), clock_boot_ms());
+}
+
+void halt_superseded_on_orders(const struct core *core, struct superseded_state *s, bool was_superseded)
+{
+    const struct orders *orders = state_orders(core->state);
+    /* The text of a forced end names the loss that the operator has accepted. */
+    const bool is_forced = orders->last.text[0] != '\0' && halt_superseded_find(core, s) != NULL;
+    if (orders->halt.kind == HALT_ORDERED || orders->halt.kind == HALT_PAUSED)
+        superseded_note_stop(&s->rule);
+    else if (orders->last.verb == ORDER_VERB_END_HALT && (was_superseded || is_forced))
+        superseded_note_choice(&s->rule, clock_boot_ms());
+}
+
+static bool get_recent_report(const struct core *core, uint64_t id, struct msg_status_report *ret)
+{
+    uint64_t age_ms;
+    return peers_get_status_report(core->peers, id, clock_mono_ms(), ret, &age_ms) && age_ms <= LIMIT_REPORT_AGE_MS;
+}
+
 /* The leader may be the one member that does not reach the other cluster. */
-static void read_members_reports(const struct core *core, struct superseded_state *s)
+static void read_members_reports(const struct core *core, struct superseded_state *s, uint64_t now_ms)
 {
     const struct membership *all = core_membership(core);
-    const uint64_t now_ms = clock_mono_ms();
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
         struct msg_status_report report;
-        uint64_t age_ms;
-        if (m->id != core->raft_id && peers_get_status_report(core->peers, m->id, now_ms, &report, &age_ms) &&
-            age_ms <= LIMIT_REPORT_AGE_MS && report.split_brain.other_cluster.height != 0)
-            superseded_note(&s->heard, &report.split_brain.other_cluster, false, now_ms);
+        if (m->id != core->raft_id && get_recent_report(core, m->id, &report) &&
+            report.split_brain.other_cluster.height != 0)
+            superseded_note_cluster(&s->rule, &report.split_brain.other_cluster, false, now_ms);
     }
 }
 
-/* If an operator's halt is in force, this changes nothing. The cluster then halts again as soon as that one ends. */
+/* ---- asking the members' addresses ---- */
+
+static void on_answer(void *ctx, int rc, const struct frame_hello *hello, const char *text)
+{
+    struct address_question *q = ctx;
+    (void)text;
+    q->probe = NULL;
+    if (rc != 0 || !identity_has_cluster(hello->cluster_id))
+        return;
+    if (!identity_is_same_cluster(hello->cluster_id, storage_identity(q->core->storage)->cluster_id)) {
+        halt_superseded_on_hello(q->core, q->owner, hello);
+        return;
+    }
+    superseded_note_answer(&q->owner->rule, hello->formation.height, hello->committing_ms, clock_boot_ms());
+    if ((hello->features & FEATURE_COMMITTING_MS) == 0)
+        q->earlier_release_id = hello->raft_id;
+}
+
+void halt_superseded_close(struct superseded_state *s)
+{
+    for (struct address_question *q = s->questions; q < s->questions + CLUSTER_SERVERS_MAX; q++) {
+        peer_probe_cancel(q->probe);
+        *q = (struct address_question){0};
+    }
+}
+
+static void ask_members(const struct core *core, struct superseded_state *s)
+{
+    const struct membership *all = core_membership(core);
+    halt_superseded_close(s);
+    if (!core_has_blocks(core))
+        return;
+    for (unsigned i = 0; i < all->count; i++) {
+        struct address_question *q = &s->questions[i];
+        char name[SERVER_ID_SIZE], host_port[SERVER_ADDR_SIZE];
+        if (identity_parse_address(all->members[i].address, name, host_port) != 0 ||
+            strcmp(name, core->config.common.server_id) == 0)
+            continue;
+        *q = (struct address_question){.core = core, .owner = s};
+        q->probe = peer_probe_start(core->peers, host_port, LIMIT_ASK_ADDRESS_MS, on_answer, q);
+    }
+}
+
+static bool awaits_answer(const struct superseded_state *s)
+{
+    for (const struct address_question *q = s->questions; q < s->questions + CLUSTER_SERVERS_MAX; q++)
+        if (q->probe != NULL)
+            return true;
+    return false;
+}
+
+/* A rolling upgrade must neither wait nor halt the chain. If the leader's release does not answer whether the cluster
+ * is committing, its first report of a running sequencer therefore stands in. After a freeze, that report may be an old
+ * one from the socket. */
+static void read_earlier_leader(const struct core *core, struct superseded_state *s, uint64_t now_ms)
+{
+    const uint64_t leader_id = core_view(core).leader_id;
+    for (struct address_question *q = s->questions; q < s->questions + CLUSTER_SERVERS_MAX; q++) {
+        struct msg_status_report report;
+        if (leader_id == 0 || q->earlier_release_id != leader_id || s->rule.was_frozen ||
+            !get_recent_report(core, leader_id, &report) || report.sequencing == 0)
+            continue;
+        q->earlier_release_id = 0;
+        superseded_note_answer(&s->rule, 0, commit_span_ms(s), now_ms);
+    }
+}
+
+static void track_presence(struct core *core, struct superseded_state *s, uint64_t now_ms)
+{
+    const enum presence before = s->rule.presence;
+    struct presence_input in = {.now_ms = now_ms,
+                                .height = core_known_height(core),
+                                .has_leader = core_view(core).leader_id != 0,
+                                .awaits_answer = awaits_answer(s)};
+    while (superseded_advance(&s->rule, &in)) {
+        ask_members(core, s);
+        in.awaits_answer = awaits_answer(s);
+        core_mark_dirty(core);
+    }
+    if (s->rule.presence != before)
+        core_mark_dirty(core);
+    core_set_doubt(core, superseded_doubt_from_ms(&s->rule));
+    peers_set_committing(core->peers, superseded_committing_ms(&s->rule, now_ms));
+}
+
+/* ---- the halt ---- */
+
 static void propose_halt(struct core *core, const struct other_cluster_report *other)
 {
     struct orders scratch, orders = *core_find_newest_orders(core, &scratch);
@@ -93,21 +200,18 @@ static void propose_halt(struct core *core, const struct other_cluster_report *o
 
 const struct other_cluster_report *halt_superseded_find(const struct core *core, const struct superseded_state *s)
 {
-    return superseded_find(&s->heard, own_height(core));
+    return superseded_find(&s->rule, own_height(core), clock_boot_ms());
 }
 
 void halt_superseded_review(struct core *core, struct superseded_state *s)
 {
-    read_members_reports(core, s);
-    if (s->heard.count == 0)
+    const uint64_t now_ms = clock_boot_ms();
+    read_members_reports(core, s, now_ms);
+    read_earlier_leader(core, s, now_ms);
+    track_presence(core, s, now_ms);
+    /* The end of a halt may be an operator's choice of this cluster, which counts only once its entry is applied. */
+    if (s->rule.heard_count == 0 || state_orders(core->state)->halt.kind == HALT_ORDERED)
         return;
-    const uint64_t wall_ms = clock_wall_ms() - (uint64_t)s->clock_error_ms;
-    const uint64_t block_ms = s->block_ms != 0 ? s->block_ms : DEFAULT_BLOCK_TIME_MS;
-    const bool is_fresh = superseded_is_head_fresh(state_head_timestamp(core->state), wall_ms, block_ms);
-    if (is_fresh || halt_is_of_superseded_cluster(&state_orders(core->state)->halt))
-        superseded_dismiss_all(&s->heard);
-    if (is_fresh && superseded_mark_stored(&s->heard))
-        store_dismissals(core, s);
     const struct other_cluster_report *other = halt_superseded_find(core, s);
     if (other != NULL && core_check_leader(core) == 0 && core_view(core).leader_ready)
         propose_halt(core, other);
@@ -115,6 +219,6 @@ void halt_superseded_review(struct core *core, struct superseded_state *s)
 
 struct other_cluster_report halt_superseded_find_published(const struct core *core, const struct superseded_state *s)
 {
-    const struct other_cluster_report *other = superseded_find_to_show(&s->heard, own_height(core), clock_mono_ms());
+    const struct other_cluster_report *other = superseded_find_to_show(&s->rule, own_height(core), clock_boot_ms());
     return other != NULL ? *other : (struct other_cluster_report){0};
 }

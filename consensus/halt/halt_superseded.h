@@ -1,6 +1,6 @@
-/* Collects what this node and the other members have heard of other clusters, and halts this cluster if one of those
- * has superseded it (rules/superseded.h). The halt is an ordinary one in the orders, so it binds every later leader,
- * and only an operator ends it. */
+/* Runs the rules of rules/superseded.h. It asks the other members' addresses after an absence, collects what this node
+ * and the other members have heard of other clusters, and halts this cluster if one of those has superseded it. The
+ * halt is an ordinary one in the orders, so it binds every later leader, and only an operator ends it. */
 #ifndef OC_CONSENSUS_HALT_HALT_SUPERSEDED_H
 #define OC_CONSENSUS_HALT_HALT_SUPERSEDED_H
 
@@ -9,25 +9,40 @@
 struct core;
 struct frame_hello;
 struct msg_status_report;
+struct peer_probe;
+struct superseded_state;
 
-struct superseded_state {
-    struct other_clusters heard;
-    /* From the supervisor's last status report. */
-    uint64_t block_ms;
-    int64_t clock_error_ms;
+/* The question to one member's address. */
+struct address_question {
+    const struct core *core;
+    struct superseded_state *owner;
+    struct peer_probe *probe; /* NULL unless the question is open. */
+    /* The Raft ID of the member that has answered, if its release does not say whether the cluster is committing. */
+    uint64_t earlier_release_id;
 };
 
-/* Reads the stored dismissals. Call this once the storage is open. */
-void halt_superseded_start(const struct core *core, struct superseded_state *s);
+struct superseded_state {
+    struct superseded rule;
+    struct address_question questions[CLUSTER_SERVERS_MAX];
+    uint64_t block_ms, late_ms; /* From the supervisor's last status report. */
+};
+
 /* Notes the hello of another cluster that has answered at a member's address. */
 void halt_superseded_on_hello(const struct core *core, struct superseded_state *s, const struct frame_hello *hello);
 /* Reads the supervisor's part of this node's status report, and adds the other cluster that this node has heard. */
 void halt_superseded_on_status_report(const struct core *core, struct superseded_state *s,
                                       struct msg_status_report *report);
-/* Proposes the halt if it is due. Call this in every iteration of the event loop, before the supervisor can learn that
- * this node has been elected. */
+/* Call these two when an applied entry has changed the consensus head or the orders, unless the entry is only applied
+ * again after a restart. `was_superseded` says whether the halt of a superseded cluster was in force before it. */
+void halt_superseded_on_head(const struct core *core, struct superseded_state *s, bool is_rewind);
+void halt_superseded_on_orders(const struct core *core, struct superseded_state *s, bool was_superseded);
+/* Asks the members' addresses and proposes the halt, if either is due. Call this in every iteration of the event loop,
+ * before the supervisor can learn that this node has been elected. */
 void halt_superseded_review(struct core *core, struct superseded_state *s);
-/* Returns the cluster that has superseded this one, or NULL. A halt that is in force does not change the result. */
+/* Cancels the open questions. */
+void halt_superseded_close(struct superseded_state *s);
+/* Returns the cluster that has superseded this one, or NULL. A halted cluster is not committing, so during a halt this
+ * is any cluster with a higher head. */
 const struct other_cluster_report *halt_superseded_find(const struct core *core, const struct superseded_state *s);
 /* Returns the other cluster to show in the status, or all zeros. */
 struct other_cluster_report halt_superseded_find_published(const struct core *core, const struct superseded_state *s);

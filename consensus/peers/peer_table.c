@@ -197,6 +197,11 @@ void peers_set_chain(struct peers *p, const struct chain_id *chain, bool is_forc
         p->self.features |= FEATURE_FORCED;
 }
 
+void peers_set_committing(struct peers *p, uint64_t committing_ms)
+{
+    p->self.committing_ms = (uint32_t)min_u64(committing_ms, UINT32_MAX);
+}
+
 void peers_set_cluster_id(struct peers *p, const uint8_t cluster_id[CLUSTER_ID_BYTES], bool is_announced)
 {
     memcpy(p->cluster_id, cluster_id, CLUSTER_ID_BYTES);

@@ -86,16 +86,6 @@ const struct window_item *state_head_payload(const struct state_machine *sm)
     return newest != NULL && newest->record != NULL ? newest : NULL;
 }
 
-uint64_t state_head_timestamp(const struct state_machine *sm)
-{
-    const struct window_item *head = state_head_payload(sm);
-    struct payload_record_header h;
-    if (head == NULL)
-        return 0;
-    memcpy(&h, head->record, sizeof h);
-    return le64toh(h.timestamp);
-}
-
 bool state_is_consistent(const struct state_machine *sm)
 {
     const struct block_id *newest = state_head(sm), *indexed = block_index_head(sm->block_index);

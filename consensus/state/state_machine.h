@@ -33,8 +33,6 @@ const struct orders *state_orders(const struct state_machine *sm);
 const struct block_id *state_head(const struct state_machine *sm);
 /* Returns the window's item for the consensus head, or NULL if there is no head or it was adopted without a payload. */
 const struct window_item *state_head_payload(const struct state_machine *sm);
-/* Returns the consensus head's timestamp in Unix seconds, or 0 if there is no payload to tell it. */
-uint64_t state_head_timestamp(const struct state_machine *sm);
 /* Returns whether the window and the block index have the same head. */
 bool state_is_consistent(const struct state_machine *sm);
 

@@ -5,7 +5,7 @@
 static uint64_t clock_read_ns(clockid_t id)
 {
     struct timespec ts;
-    /* clock_gettime cannot fail for CLOCK_MONOTONIC or CLOCK_REALTIME. */
+    /* clock_gettime cannot fail for the clocks that this file reads. */
     (void)clock_gettime(id, &ts);
     return (uint64_t)ts.tv_sec * UINT64_C(1000000000) + (uint64_t)ts.tv_nsec;
 }
@@ -18,6 +18,11 @@ uint64_t clock_mono_ns(void)
 uint64_t clock_mono_ms(void)
 {
     return clock_mono_ns() / 1000000;
+}
+
+uint64_t clock_boot_ms(void)
+{
+    return clock_read_ns(CLOCK_BOOTTIME) / 1000000;
 }
 
 uint64_t clock_wall_ns(void)

@@ -10,6 +10,9 @@
 uint64_t clock_mono_ns(void);
 uint64_t clock_mono_ms(void);
 
+/* Reads CLOCK_BOOTTIME, which unlike CLOCK_MONOTONIC also runs while the machine is suspended. */
+uint64_t clock_boot_ms(void);
+
 /* These two functions read CLOCK_REALTIME, which can jump. Use them only where the calendar time is needed, as for log
  * lines or for comparisons with block timestamps, and never to measure durations. */
 uint64_t clock_wall_ns(void);

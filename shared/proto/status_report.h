@@ -100,7 +100,6 @@ struct msg_status_report {
     uint64_t status_ns;     /* When healthd requested the sync status that `unsafe_head` comes from. */
     uint64_t commits_first; /* op-node is known to gossip no block whose commit has failed (QUIRK_COMMITS_FIRST). */
     uint64_t block_ms;      /* The chain's block time. */
-    int64_t clock_error_ms; /* How far this machine's clock is ahead of the members' clocks, if it is wrong. */
 };
 
 /* Returns the pause state of the report's sender. Earlier releases send none, so it is inferred from the other fields.

@@ -216,6 +216,7 @@ void consensus_kill(struct host *h, bool peers_see_it)
     peer_probe_cancel(n->member_changes.probe);
     export_close(&n->exports);
     prober_close(&n->formation.prober);
+    halt_superseded_close(&n->superseded);
     driver_close(n->core.driver);
     state_free(n->core.state);
     free(n);

@@ -18,21 +18,6 @@ void storage_forget_former_members(struct storage *s)
     (void)s;
 }
 
-/* The simulated disk forgets dismissals, as a real one does if it fails to store them. */
-const uint64_t *storage_dismissed_clusters(const struct storage *s)
-{
-    static const uint64_t none[CLUSTER_SERVERS_MAX];
-    (void)s;
-    return none;
-}
-
-int storage_set_dismissed_clusters(struct storage *s, const uint64_t ids[CLUSTER_SERVERS_MAX])
-{
-    (void)s;
-    (void)ids;
-    return 0;
-}
-
 const struct storage_identity *storage_identity(const struct storage *s)
 {
     return &s->identity;

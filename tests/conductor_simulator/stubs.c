@@ -29,6 +29,11 @@ uint64_t clock_mono_ns(void)
     return the_world->now_ms * 1000000 + ++the_world->ticks;
 }
 
+uint64_t clock_boot_ms(void)
+{
+    return clock_mono_ns() / 1000000;
+}
+
 /* Consensus measures a write by the next look at the clock. Nobody else may see that time pass. */
 uint64_t clock_mono_ms(void)
 {

@@ -144,6 +144,7 @@ struct peers {
     } told[HOSTS_MAX], coming[HOSTS_MAX]; /* by who says it */
     uint64_t coming_ms;                   /* of the next one of these */
     struct peer_probe *probes;
+    uint32_t committing_ms;
     struct frame_formation formation;
     struct chain_id chain;
     bool is_dialed_by[HOSTS_MAX];

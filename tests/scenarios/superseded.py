@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+import preload
 import replicas
 from operate_discover import Described
 from publishing import findings
@@ -139,57 +140,107 @@ def a_survivor_without_a_quorum_still_supersedes(s):
     wait_superseded(lost)
 
 
-@pytest.mark.nightly
-@scenario(**TIMING)
+def acknowledged(s, nodes, since_ms):
+    return sum(s.count(n, "acknowledged", since_ms) for n in nodes)
+
+
+@scenario(sim=NO_PEERS, **TIMING)
 def a_thawed_majority_halts(s):
-    """The old leader may acknowledge the block that it was building, but no more."""
+    """The survivor answers late, and the old leader still acknowledges no block."""
     survivor, lost = recover_on_a_survivor(s, lose=lambda node: None)
     since_ms = wall_ms()
-    s.c.note_forced()
+    survivor.kill_child("consensus", signal.SIGSTOP)
     for n in lost:
         n.kill_tree(signal.SIGCONT)
+    time.sleep(1)
+    survivor.kill_tree(signal.SIGCONT)
     wait_superseded(lost)
-    time.sleep(15)
-    assert sum(s.count(n, "acknowledged", since_ms) for n in lost) <= 1 and s.sequencing_nodes() == [survivor]
+    cl.wait_for(lambda: acknowledged(s, [survivor], since_ms) > 4, 30, "the new cluster to continue")
+    assert acknowledged(s, lost, since_ms) == 0
+
+
+@scenario(**TIMING)
+def a_slow_clock_does_not_hide_a_halted_successor(s):
+    """The lost machines boot with the time at which they went down, so that their last block looks new."""
+    began_s = time.time()
+    survivor, lost = recover_on_a_survivor(s)
+    survivor.ctl("halt", "--yes")
+    since_ms = wall_ms()
+    for n in lost:
+        n.preloaded = preload.Clock(s.c.bin_dir, n.dir / "clock")
+        n.preloaded.env["OC_CLOCK_OP_NODE"] = "1"
+        n.preloaded.set(int(began_s - time.time()))
+    boot_without_peers(s, lost)
+    wait_superseded(lost)
+    assert acknowledged(s, lost, since_ms) == 0
+
+
+@scenario(**TIMING)
+def a_silent_address_delays_a_boot_by_three_seconds_at_most(s):
+    """The frozen machine accepts connections, but never answers."""
+    silent, *others = s.c.nodes
+    silent.kill_tree(signal.SIGSTOP)
+    for n in others:
+        n.kill_tree()
+    since_ms = wall_ms()
+    for n in others:
+        s.start(n)
+    leader = cl.wait_for(lambda: next((n for n in others if (n.try_status() or {}).get("role") == "leader"), None), 20,
+                         "an election")
+    cl.wait_for(lambda: leader.status()["leader_ready"], 3, "the leader to give up the silent address")
+    cl.wait_for(lambda: acknowledged(s, others, since_ms) > 2, 30, "the chain to continue")
+    silent.kill_tree(signal.SIGCONT)
 
 
 @scenario(nodes=5, sim=NO_PEERS, **TIMING)
 def a_stray_cluster_halts_no_working_chain(s):
-    """One of five members is forced by mistake, and sequences. The others only report that, also after a stall
-    and after a restart."""
+    """One of five members is forced by mistake, and gets ahead. The others only report that while they commit, even
+    if their blocks are late or their leader fails. Once all of them have restarted, the higher head counts."""
     lead = s.c.wait_sequencer()
     stray, *others = s.others(lead)
+    main = [lead, *others]
     stray.stop()
     stray.ctl("force-new-cluster", stray.raft_dir / stray.name, "--yes")
-    for n in (lead, *others):  # It would refuse the unpause while it hears them.
+    for n in main:  # It would refuse the unpause while it hears them.
         n.kill_tree(signal.SIGSTOP)
     s.start(stray)
     stray.wait_leading()
-    for n in (lead, *others):
+    for n in main:
         n.kill_tree(signal.SIGCONT)
     s.wait_moving(4)
     assert "old cluster are running" in stray.ctl("unpause", code=1) and "other_cluster" in findings(stray)
 
-    for n in (lead, *others):
+    for n in main:
+        s.switch(n, slow_commit_ms=700)  # The chain then takes long to catch up with the clock.
+    for n in main:
         n.kill_tree(signal.SIGSTOP)
     cl.wait_for(lambda: cl.try_resume(stray), 30, "the stray node to be resumed")
     top = max(block["number"] for block in s.c.journal_events("acknowledged"))
-    cl.wait_for(lambda: stray.status()["unsafe_head"]["number"] > top + 2, 45, "the stray node to get ahead")
-    lead.kill_tree()
+    cl.wait_for(lambda: stray.status()["unsafe_head"]["number"] > top + 12, 60, "the stray node to get ahead")
+    stray.stop()
     since_ms = wall_ms()
-    for n in others:
+    for n in main:
         n.kill_tree(signal.SIGCONT)
-    cl.wait_for(lambda: sum(s.count(n, "acknowledged", since_ms) for n in others) > 3, 60, "the chain to continue")
-    assert all(cause_of_halt(n) is None and n.status()["other_cluster"]["id"] == stray.name for n in others)
-    assert "other_cluster" in findings(others[0])
-
-    for n in others:
-        n.stop()
+    cl.wait_for(lambda: acknowledged(s, main, since_ms) > 3, 60, "the chain to continue")
+    s.start(stray)
+    cl.wait_for(lambda: all(n.status()["other_cluster"] for n in main), 20, "the clusters to meet")
+    lead = next(n for n in main if n.status()["role"] == "leader")
+    assert stray.status()["unsafe_head"]["number"] > lead.status()["unsafe_head"]["number"]
+    lead.kill_tree()
+    main.remove(lead)
     since_ms = wall_ms()
-    cl.wait_for(lambda: s.count(stray, "acknowledged", since_ms) > 4, 20, "the stray node to get ahead again")
-    for n in others:
+    cl.wait_for(lambda: acknowledged(s, main, since_ms) > 3, 60, "a failover beside the stray node")
+    assert all(cause_of_halt(n) is None and n.status()["other_cluster"]["id"] == stray.name for n in main)
+    assert "other_cluster" in findings(main[0])
+
+    for n in main:
+        n.kill_tree()
+    since_ms = wall_ms()
+    cl.wait_for(lambda: acknowledged(s, [stray], since_ms) > 4, 20, "the stray node to get further ahead")
+    for n in main:
         s.start(n)
-    cl.wait_for(lambda: sum(s.count(n, "acknowledged", since_ms) for n in others) > 3, 60, "a restart to end well")
+    wait_superseded(main)
+    assert acknowledged(s, main, since_ms) == 0
     stray.stop()
     stray.journal.unlink()  # Its blocks are the fork that the operator has caused.
 

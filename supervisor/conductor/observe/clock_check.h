@@ -40,14 +40,6 @@ static inline bool clock_check_knows_time(const struct clock_check *clock)
     return clock->has_two_peers || clock->has_confirmed_peer;
 }
 
-/* Returns by how much consensus must correct the clock. One that seems ahead counts only once it stays wrong. After a
- * suspension, the old reports would otherwise turn the time back to before it. The consensus head would then seem
- * fresh, and a superseded cluster would dismiss its successor instead of halting. */
-static inline int64_t clock_check_error_ms(const struct clock_check *clock)
-{
-    return clock->is_wrong && (clock->offset_ms < 0 || clock->stays_wrong) ? clock->offset_ms : 0;
-}
-
 void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns);
 /* Call this when healthd starts or exits. A new healthd trusts the clock until it receives MSG_CLOCK. */
 void clock_check_on_healthd(struct clock_check *clock);

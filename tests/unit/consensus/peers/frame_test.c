@@ -199,7 +199,8 @@ static void test_a_hello_may_end_before_its_challenge(void **state)
     struct frame f;
     (void)state;
     frame_encode(EX_HELLO, &wire);
-    wire.len -= sizeof(struct frame_challenge) + sizeof(struct frame_formation) + FEATURES_BYTES + CHAIN_ID_BYTES;
+    wire.len -= sizeof(struct frame_challenge) + sizeof(struct frame_formation) + FEATURES_BYTES + CHAIN_ID_BYTES +
+                sizeof f.hello.committing_ms;
     seal_payload(wire.data, wire.len);
     assert_int_equal(frame_decode_one(&wire, SIZE_MAX, &f), 1);
     assert_string_equal(f.hello.version, "v1.2.3");

@@ -423,43 +423,6 @@ static void test_one_late_status_report_is_no_wrong_clock(void **state)
     }
 }
 
-/* Lets 250 ms pass after a report from `peer`, by which this machine's clock is `offset_ms` ahead. */
-static void hear_clock(struct page_server *peer, int64_t offset_ms)
-{
-    peer->report.wall_ms = FAKE_WALL_MS + f->now_ns / MS - (uint64_t)offset_ms;
-    fake_publish(f);
-    fake_run_ms(f, 250);
-}
-
-static void test_reports_from_before_a_suspension_do_not_turn_back_the_time(void **state)
-{
-    (void)state;
-    fake_workers_up(f);
-    struct page_server *b = fake_add_server(f, "b", READY_OK);
-    hear_clock(b, 17000);
-    assert_int_equal(f->record.clock_error_ms, 0);
-    hear_clock(b, 0);
-    assert_int_equal(f->record.clock_error_ms, 0);
-}
-
-static void test_consensus_learns_of_a_clock_that_stays_ahead(void **state)
-{
-    (void)state;
-    fake_workers_up(f);
-    struct page_server *b = fake_add_server(f, "b", READY_OK);
-    for (unsigned i = 0; i < 20; i++)
-        hear_clock(b, 17000);
-    assert_in_range(f->record.clock_error_ms, 16000, 18000);
-}
-
-static void test_consensus_learns_at_once_of_a_clock_that_is_behind(void **state)
-{
-    (void)state;
-    fake_workers_up(f);
-    hear_clock(fake_add_server(f, "b", READY_OK), -17000);
-    assert_in_range(-f->record.clock_error_ms, 16000, 18000);
-}
-
 static void test_priority_needs_a_ready_node_at_the_head(void **state)
 {
     (void)state;
@@ -496,9 +459,6 @@ int main(void)
         T(test_a_leader_whose_rpcd_cannot_reach_consensus),
         cmocka_unit_test(test_a_shorter_interval_voids_no_check),
         T(test_one_late_status_report_is_no_wrong_clock),
-        T(test_reports_from_before_a_suspension_do_not_turn_back_the_time),
-        T(test_consensus_learns_of_a_clock_that_stays_ahead),
-        T(test_consensus_learns_at_once_of_a_clock_that_is_behind),
         T(test_priority_needs_a_ready_node_at_the_head),
         cmocka_unit_test_setup(test_an_unconfirmed_rewind_explains_a_stale_head_but_no_other_fault, make_ready),
     };
