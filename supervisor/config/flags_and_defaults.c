@@ -85,15 +85,16 @@ const struct flag flag_table[] = {
      FIELD(snapshot_threshold)},
     {"raft.trailing-logs", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "128",
      "Log entries to keep after a snapshot, or fewer if they are large; at most 65536.", FIELD(trailing_logs)},
-    {"raft.keep-bytes", FLAG_UINT, GROUP_RAFT, NEED_NO, "BYTES", "8589934592",
-     "Retention cap: disk space for the payloads of blocks that are not yet safe, which are retained for replay to "
-     "op-node. Less is used if disk space is low. With 0, only the window of raft.window-payloads is retained.",
+    {"raft.keep-bytes", FLAG_BYTES, GROUP_RAFT, NEED_NO, "SIZE", "8589934592",
+     "Retention cap, such as 8GiB: disk space for the payloads of blocks that are not yet safe, which are retained for "
+     "replay to op-node. Less is used if disk space is low. With 0, only the window of raft.window-payloads is "
+     "retained.",
      FIELD(retention_cap_bytes)},
     {"raft.window-payloads", FLAG_UINT, GROUP_RAFT, NEED_NO, "N", "64",
      "Size of the window: the number of newest payloads that are retained even if they are safe or exceed "
      "raft.keep-bytes; at most 1024.", FIELD(window_payloads)},
-    {"raft.window-bytes", FLAG_UINT, GROUP_RAFT, NEED_NO, "BYTES", "67108864",
-     "Limit on the total size of the payloads in the window; at most 1073741824.", FIELD(window_bytes)},
+    {"raft.window-bytes", FLAG_BYTES, GROUP_RAFT, NEED_NO, "SIZE", "67108864",
+     "Limit on the total size of the payloads in the window, such as 64MiB; at most 1GiB.", FIELD(window_bytes)},
     {"raft.drop-refused-blocks", FLAG_BOOL, GROUP_RAFT, NEED_NO, NULL, "false",
      "Automatically discard a committed block and its descendants when a quorum of op-nodes has rejected it for 5 s. "
      "This is an unsafe reorg.", FIELD_THAT(MATCHES, drop_refused)},
@@ -194,8 +195,8 @@ const struct flag flag_table[] = {
      "finding to its runbook there.", FIELD_THAT(URL_KEY, runbook_base_url)},
     {"rpc.allowed-origins", FLAG_STRING, GROUP_RPC, NEED_NO, "ORIGIN,...", "",
      "Browser origins that may call the RPC (CORS), such as https://dashboard.example; * allows all.", TEXT},
-    {"rpc.max-body-size", FLAG_UINT, GROUP_RPC, NEED_NO, "BYTES", "67108864",
-     "Largest request that the JSON-RPC server accepts; at most 1073741824.", FIELD(rpc_max_body_bytes)},
+    {"rpc.max-body-size", FLAG_BYTES, GROUP_RPC, NEED_NO, "SIZE", "67108864",
+     "Largest request that the JSON-RPC server accepts, such as 64MiB; at most 1GiB.", FIELD(rpc_max_body_bytes)},
     {"rpc.http-body-limit-mb", FLAG_UINT, GROUP_RPC, NEED_NO, "MIB", "",
      "Alternative to rpc.max-body-size in MiB, for compatibility with OKX's fork of the Go op-conductor.", TEXT},
     {"rpc.commit-timeout", FLAG_DURATION, GROUP_RPC, NEED_NO, "DURATION", "1s",
@@ -430,6 +431,12 @@ static int store_port(const char *text, uint32_t *ret_port)
     return rc;
 }
 
+static int store_bytes(const char *text, uint64_t *ret_bytes)
+{
+    int rc = parse_size(text, ret_bytes);
+    return rc == 0 && *ret_bytes != 0 && *ret_bytes < FLAG_BYTES_MIN ? OC_ERANGE : rc;
+}
+
 int flag_store(const struct flag *flag, const char *text, struct options *opts, const char **ret_expected)
 {
     static const char *const apis[] = {[EL_P2P_NET] = "net", [EL_P2P_ADMIN] = "admin"};
@@ -453,6 +460,9 @@ int flag_store(const struct flag *flag, const char *text, struct options *opts, 
     case FLAG_UINT:
         *ret_expected = "want a whole number that is not negative";
         return go_parse_u64(text, field);
+    case FLAG_BYTES:
+        *ret_expected = "want a size of at least 128KiB, for example 64MiB, 8GiB or 500MB; a bare number counts bytes";
+        return store_bytes(text, field);
     case FLAG_INT:
         *ret_expected = "invalid port, want a number from 0 to 65535";
         return store_port(text, field);

@@ -12,6 +12,7 @@ enum flag_type {
     FLAG_STRING,
     FLAG_BOOL,
     FLAG_UINT,
+    FLAG_BYTES,    /* A size with or without a unit, stored in bytes. */
     FLAG_INT,      /* A port number, from 0 to 65535. */
     FLAG_DURATION, /* A Go duration with its unit, stored in milliseconds. */
     FLAG_SECONDS,  /* Whole seconds, as in the Go op-conductor, or a Go duration; stored in milliseconds. */
@@ -62,6 +63,9 @@ struct flag {
     unsigned traits; /* A bit set of enum flag_trait. */
 };
 
+/* Each size must hold whole blocks, and one transaction may be this large. A smaller number, such as 8 for 8 GiB, has
+ * lost its unit. */
+#define FLAG_BYTES_MIN (128 * 1024)
 #define FLAG_NO_FIELD ((size_t)-1)
 
 extern const struct flag flag_table[];

@@ -131,7 +131,7 @@ static enum typed_kind kind_of(const struct flag *flag)
         enum typed_kind kind;
     } kinds[] = {{"FILE", TYPED_PATH}, {"DIR", TYPED_PATH},          {"PATH", TYPED_PATH},
                  {"HOST", TYPED_HOST}, {"HOST:PORT", TYPED_ADDRESS}, {"URL", TYPED_ENDPOINT}};
-    if (flag->type == FLAG_UINT || flag->type == FLAG_INT || flag->type == FLAG_SECONDS)
+    if (flag->type == FLAG_UINT || flag->type == FLAG_BYTES || flag->type == FLAG_INT || flag->type == FLAG_SECONDS)
         return TYPED_NUMBER;
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds && flag->type == FLAG_STRING; i++)
         if (strcmp(flag->value_name, kinds[i].value_name) == 0)

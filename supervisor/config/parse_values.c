@@ -1,10 +1,11 @@
-/* Parses numbers, durations and booleans in Go's syntax. */
+/* Parses numbers, durations and booleans in Go's syntax, and sizes. */
 #include "supervisor/config/parse_values.h"
 
 #include "shared/base/err.h"
 
 #include <stddef.h>
 #include <string.h>
+#include <strings.h>
 
 static const struct {
     const char *name;
@@ -29,11 +30,16 @@ static size_t unit_find(const char *text, uint64_t *ret_ns)
     return 0;
 }
 
-/* Parses one part of a duration, such as "1.5h", and advances *text. */
-static int parse_part(const char **text, uint64_t *ret_ns)
+/* The number whole + fraction / scale. */
+struct decimal {
+    uint64_t whole, fraction, scale;
+};
+
+/* Parses a number such as "1.5", and advances *text. */
+static int parse_decimal(const char **text, struct decimal *ret)
 {
     const char *p = *text;
-    uint64_t whole = 0, fraction = 0, scale = 1, unit, ns;
+    uint64_t whole = 0, fraction = 0, scale = 1;
     bool digits = false;
     for (; *p >= '0' && *p <= '9'; p++) {
         digits = true;
@@ -53,16 +59,34 @@ static int parse_part(const char **text, uint64_t *ret_ns)
     }
     if (!digits)
         return OC_ESYNTAX;
-    size_t len = unit_find(p, &unit);
+    *text = p;
+    *ret = (struct decimal){whole, fraction, scale};
+    return 0;
+}
+
+static int multiply(struct decimal number, uint64_t unit, uint64_t *ret)
+{
+    const uint64_t rest = (uint64_t)((double)number.fraction * ((double)unit / (double)number.scale) + 1e-6);
+    uint64_t product;
+    if (__builtin_mul_overflow(number.whole, unit, &product) || __builtin_add_overflow(product, rest, &product))
+        return OC_ERANGE;
+    *ret = product;
+    return 0;
+}
+
+/* Parses one part of a duration, such as "1.5h", and advances *text. */
+static int parse_part(const char **text, uint64_t *ret_ns)
+{
+    struct decimal number;
+    uint64_t unit;
+    int rc = parse_decimal(text, &number);
+    if (rc != 0)
+        return rc;
+    size_t len = unit_find(*text, &unit);
     if (len == 0)
         return OC_ESYNTAX;
-    if (__builtin_mul_overflow(whole, unit, &ns))
-        return OC_ERANGE;
-    if (__builtin_add_overflow(ns, (uint64_t)((double)fraction * ((double)unit / (double)scale) + 1e-6), &ns))
-        return OC_ERANGE;
-    *text = p + len;
-    *ret_ns = ns;
-    return 0;
+    *text += len;
+    return multiply(number, unit, ret_ns);
 }
 
 int go_parse_duration(const char *text, uint64_t *ret_ns)
@@ -157,6 +181,41 @@ int go_parse_u64(const char *text, uint64_t *ret_value)
         return OC_ESYNTAX;
     *ret_value = value;
     return 0;
+}
+
+int parse_size(const char *text, uint64_t *ret_bytes)
+{
+    static const struct {
+        const char *name;
+        uint64_t bytes;
+    } size_units[] = {
+        {"B", 1},
+        {"KB", 1000},
+        {"MB", 1000000},
+        {"GB", 1000000000},
+        {"TB", 1000000000000},
+        {"KiB", 1ull << 10},
+        {"MiB", 1ull << 20},
+        {"GiB", 1ull << 30},
+        {"TiB", 1ull << 40},
+        {"Ki", 1ull << 10},
+        {"Mi", 1ull << 20},
+        {"Gi", 1ull << 30},
+        {"Ti", 1ull << 40},
+    };
+    struct decimal number;
+    int rc = go_parse_u64(text, ret_bytes);
+    if (rc != OC_ESYNTAX)
+        return rc;
+    rc = parse_decimal(&text, &number);
+    if (rc != 0)
+        return rc;
+    if (*text == ' ')
+        text++;
+    for (size_t i = 0; i < sizeof size_units / sizeof size_units[0]; i++)
+        if (strcasecmp(text, size_units[i].name) == 0)
+            return multiply(number, size_units[i].bytes, ret_bytes);
+    return OC_ESYNTAX;
 }
 
 int go_parse_bool(const char *text, bool *ret_value)

@@ -1,4 +1,4 @@
-/* Parses flag values as Go's flag package does. The functions have no side effects. */
+/* Parses flag values. The go_ functions do so as Go's flag package does. The functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONFIG_PARSE_VALUES_H
 #define OC_SUPERVISOR_CONFIG_PARSE_VALUES_H
 
@@ -16,5 +16,9 @@ int go_parse_u64(const char *text, uint64_t *ret_value);
 /* Parses a boolean like Go's strconv.ParseBool, which accepts 1, t, T, TRUE, true, True, 0, f, F, FALSE, false and
  * False. Returns 0 or OC_ESYNTAX. */
 int go_parse_bool(const char *text, bool *ret_value);
+
+/* Parses a size: a number of bytes as go_parse_u64 does, or a decimal number with a unit, such as "8GiB", "8 GiB",
+ * "8Gi" or "1.5 GB". "8G" is ambiguous, and therefore a syntax error. Returns 0, OC_ESYNTAX or OC_ERANGE. */
+int parse_size(const char *text, uint64_t *ret_bytes);
 
 #endif

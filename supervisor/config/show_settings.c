@@ -111,6 +111,7 @@ static void show_field(const struct options *o, unsigned index, char *ret)
         append(ret, VALUE_SIZE, "%s", *(const bool *)field ? "true" : "false");
         break;
     case FLAG_UINT:
+    case FLAG_BYTES:
         append(ret, VALUE_SIZE, "%" PRIu64, *(const uint64_t *)field);
         break;
     case FLAG_INT:

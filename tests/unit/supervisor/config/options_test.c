@@ -130,7 +130,7 @@ static const struct value_case value_cases[] = {
     {"rpc.status-page", "false", "maybe", NULL},
     {"rpc.runbook-base-url", "https://git.example/docs", NULL, NULL},
     {"rpc.allowed-origins", "https://dashboard.example", NULL, NULL},
-    {"rpc.max-body-size", "0x100000", "64MiB", NULL},
+    {"rpc.max-body-size", "0x100000", "64", NULL},
     {"rpc.http-body-limit-mb", "64", "64MB", NULL},
     {"rpc.commit-timeout", "900ms", "900", NULL},
     {"rpc.transfer-wait", "200ms", "200", NULL},
@@ -425,6 +425,50 @@ static void test_word_splitting(void **state)
     }
 }
 
+static void test_sizes_take_units(void **state)
+{
+    static const char *const flags[] = {"RAFT_KEEP_BYTES", "RAFT_WINDOW_BYTES", "RPC_MAX_BODY_SIZE"};
+    static const struct {
+        const char *text;
+        uint64_t bytes; /* 0 if the text is refused. */
+    } rows[] = {
+        {"1GiB", 1 << 30},
+        {"8 MiB", 8 << 20},
+        {"8Mi", 8 << 20},
+        {"0.5gib", 1 << 29},
+        {"360 MB", 360000000},
+        {"131072", 1 << 17},
+        {"128KiB", 1 << 17},
+        {"0x100000", 1 << 20},
+        {"8", 0},
+        {"8192", 0},
+        {"65536", 0},
+        {"8B", 0},
+        {"100KB", 0},
+        {"8G", 0},
+        {"GiB", 0},
+        {"-8GiB", 0},
+        {"1,5GiB", 0},
+        {"8GiBs", 0},
+        {"1000000.5", 0},
+        {"16777216TiB", 0},
+    };
+    (void)state;
+    for (size_t f = 0; f < sizeof flags / sizeof *flags; f++) {
+        for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+            struct parsed p;
+            char env[128];
+            snprintf(env, sizeof env, "OP_CONDUCTOR_%s=%s", flags[f], rows[i].text);
+            const enum options_outcome outcome = parse_line(&p, REQUIRED, env);
+            const uint64_t found[] = {p.opts.retention_cap_bytes, p.opts.window_bytes, p.opts.rpc_max_body_bytes};
+            if (rows[i].bytes == 0 ? outcome != OPTIONS_USAGE_ERROR
+                                   : outcome != OPTIONS_RUN || found[f] != rows[i].bytes)
+                fail_msg("%s: %s", env, p.report.error);
+            parsed_free(&p);
+        }
+    }
+}
+
 /* ---- help ---- */
 
 static void test_help(void **state)
@@ -508,6 +552,7 @@ int main(void)
         cmocka_unit_test(test_defaults),
         cmocka_unit_test(test_durations),
         cmocka_unit_test(test_word_splitting),
+        cmocka_unit_test(test_sizes_take_units),
         cmocka_unit_test(test_help),
         cmocka_unit_test(test_config_pack),
     };
