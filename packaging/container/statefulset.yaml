@@ -300,7 +300,7 @@ spec:
           - --datadir=/data/op-reth
           - --log.file.max-files=0
           - --http
-          - --http.api=eth,net,txpool,miner
+          - --http.api=eth,net,web3,txpool,miner
           command:
           - op-reth
           image: op-reth
@@ -400,7 +400,7 @@ spec:
     - metadata: {name: raft}
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: 10Gi}}
+        resources: {requests: {storage: 17Gi}}
     - metadata:
         name: chain
       spec:

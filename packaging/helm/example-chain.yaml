@@ -29,7 +29,7 @@ execution:
       - --datadir=/data/op-reth
       - --log.file.max-files=0
       - --http
-      - --http.api=eth,net,txpool,miner
+      - --http.api=eth,net,web3,txpool,miner
       - --authrpc.jwtsecret=/engine/jwt.hex
       - --disable-discovery
       - --nat=none
@@ -55,6 +55,8 @@ opNode:
       # superchain registry. Add dependencies.json to chain-config, with {"dependencies":{"CHAIN_ID":{}}} in it.
       # - --interop.dependency-set=/config/dependencies.json
       - --p2p.no-discovery
+      # This is an empty list. Without it, op-node starts only if it can resolve the names of public bootnodes.
+      - --p2p.bootnodes=,
       - --p2p.priv.path=/keys/p2p-$(POD_INDEX)
       # op-node p2p priv2id < p2p-0 prints PEER_0.
       - --p2p.static=/dns4/op-conductor-0/tcp/9222/p2p/PEER_0,/dns4/op-conductor-1/tcp/9222/p2p/PEER_1,/dns4/op-conductor-2/tcp/9222/p2p/PEER_2

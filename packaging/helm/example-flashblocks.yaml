@@ -38,7 +38,7 @@ execution:
       - --datadir=/data/op-reth
       - --log.file.max-files=0
       - --http
-      - --http.api=eth,net,txpool,miner
+      - --http.api=eth,net,web3,txpool,miner
       - --authrpc.jwtsecret=/engine/jwt.hex
       - --disable-discovery
       - --nat=none
@@ -68,7 +68,7 @@ extraContainers:
       # All containers of a pod share its ports, so these differ from those of op-reth.
       - --http
       - --http.port=8645
-      - --http.api=eth,net,txpool,miner
+      - --http.api=eth,net,web3,txpool,miner
       - --authrpc.port=8651
       - --authrpc.jwtsecret=/engine/jwt.hex
       - --port=30304
@@ -115,6 +115,8 @@ opNode:
       # superchain registry. Add dependencies.json to chain-config, with {"dependencies":{"CHAIN_ID":{}}} in it.
       # - --interop.dependency-set=/config/dependencies.json
       - --p2p.no-discovery
+      # This is an empty list. Without it, op-node starts only if it can resolve the names of public bootnodes.
+      - --p2p.bootnodes=,
       - --p2p.priv.path=/keys/p2p-$(POD_INDEX)
       - --p2p.static=/dns4/op-conductor-0/tcp/9222/p2p/PEER_0,/dns4/op-conductor-1/tcp/9222/p2p/PEER_1,/dns4/op-conductor-2/tcp/9222/p2p/PEER_2
       # The conductor has op-node's default port, 7300.

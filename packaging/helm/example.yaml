@@ -21,8 +21,8 @@ execution:
     image: op-reth
     command: [op-reth]
     # Add --chain, or op-reth runs OP Mainnet. It would write log files to a home directory, which the pod's user lacks.
-    # The conductor needs txpool to detect empty blocks, and op-batcher needs miner to throttle the sequencer.
-    args: [node, --datadir=/data/op-reth, --log.file.max-files=0, --http, "--http.api=eth,net,txpool,miner"]
+    # The conductor needs web3 to check hard forks, and txpool to detect empty blocks. op-batcher needs miner to throttle.
+    args: [node, --datadir=/data/op-reth, --log.file.max-files=0, --http, "--http.api=eth,net,web3,txpool,miner"]
     volumeMounts: [{name: chain, mountPath: /data}]
 ports:
   - {name: gossip, port: 9222}

@@ -57,7 +57,10 @@ l1Secret: ""
 # class and no network file system.
 storage:
   className: ""
-  size: 10Gi
+  # Retained payloads use at most half of the volume, so this holds the 8 GiB of raft.keep-bytes. Kubernetes cannot change
+  # the size in a StatefulSet, so with this default, helm upgrade keeps that of an existing release. A tool that renders
+  # the chart without the cluster, such as Argo CD, cannot see that size, so state it here.
+  size: 17Gi
 
 # Enables mTLS between conductors: a Secret with ca.crt, and with POD.crt and POD.key for each pod.
 tlsSecret: ""

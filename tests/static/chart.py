@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """Checks the Helm chart without a cluster: the plain manifest is current, values arrive, and wrong values are refused."""
+import http.server
+import json
 import os
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
+import threading
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging"
 CHART = PACKAGING / "helm"
@@ -30,6 +34,8 @@ ACCEPTED = (
     ('l1Secret="",opNode.container.args=["--l1=/run/geth.ipc"]', 'value: "8547"}\n          ports:'),
     ('l1Secret="",opNode.container.args=["--l1=http://a/$(KEY)"]', 'value: "8547"}\n          ports:'),
     ('nodeSelector={"disk":"fast"}', "disk: fast"),
+    ("replicas=3", "storage: 17Gi}"),
+    ('storage.size="10Gi"', "storage: 10Gi}"),
     ('storage.className="fast"', 'storageClassName: "fast"'),
     ('networkPolicy={"enabled":true,"rpcFrom":[{"podSelector":{}}]}', '[{port: 8547}], from: [{"podSelector":{}}]'),
     ("monitoring.serviceMonitor=true", "replacement: op-conductor/chain/a}"),
@@ -69,6 +75,7 @@ ACCEPTED = (
 )
 REFUSED = (
     ('image=""', "image is missing"),
+    *((f'storage.size="{size}"', "has a wrong unit") for size in ("17", "17Mi", "17000m", "17GiB")),
     ('tokenSecret=""', "Either require tokens with tokenSecret, or set options: {rpc.addr"),
     (r'tokenSecret="",options.rpc\.addr=""', "Either require tokens"),
     ('opNode.container.args=["--p2p.sequencer.key=$(KEY)"]', "can read --p2p.sequencer.key on"),
@@ -135,8 +142,53 @@ def check_examples():
         options += ["--values", CHART / name]
         done = template(*options)
         apis = [set(found.split(",")) for found in re.findall(r"--http\.api=([\w,]+)", done.stdout)]
-        if done.returncode != 0 or not apis or not all(api >= {"txpool", "miner"} for api in apis):
-            errors.append(f"helm refuses {name}, or an execution client lacks the txpool or miner API\n{done.stderr}")
+        if done.returncode != 0 or not apis or not all(api >= {"web3", "txpool", "miner"} for api in apis):
+            errors.append(f"helm refuses {name}, or an execution client lacks the web3, txpool or miner API\n{done.stderr}")
+        if "--p2p.no-discovery" in done.stdout and "--p2p.bootnodes=," not in done.stdout:
+            errors.append(f"with {name}, op-node needs public DNS to start")
+    return errors
+
+
+class Cluster(http.server.BaseHTTPRequestHandler):
+    """As much of an API server as helm needs to find the StatefulSet of the release a, whose volumes have 10Gi."""
+    KINDS = {"v1": ["ConfigMap", "Service"], "apps/v1": ["StatefulSet"], "policy/v1": ["PodDisruptionBudget"]}
+    ANSWERS = {
+        "/version": {"major": "1", "minor": "29", "gitVersion": "v1.29.0"},
+        "/api": {"versions": ["v1"]},
+        "/apis": {"groups": [{"name": group, "versions": [{"groupVersion": f"{group}/v1", "version": "v1"}]}
+                             for group in ("apps", "policy")]},
+        **{"/api/v1" if version == "v1" else f"/apis/{version}": {"groupVersion": version, "resources": [
+            {"name": f"{kind.lower()}s", "kind": kind, "namespaced": True, "verbs": ["get"]} for kind in kinds]}
+           for version, kinds in KINDS.items()},
+        "/apis/apps/v1/namespaces/chain/statefulsets/a": {
+            "apiVersion": "apps/v1", "kind": "StatefulSet", "spec": {"volumeClaimTemplates": [
+                {"metadata": {"name": name}, "spec": {"resources": {"requests": {"storage": size}}}}
+                for name, size in (("raft", "10Gi"), ("chain", "500Gi"))]}},
+    }
+
+    def do_GET(self):
+        answer = self.ANSWERS.get(self.path.partition("?")[0])
+        self.send_response(200 if answer else 404)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(answer or {}).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+def check_existing_size():
+    errors = []
+    with http.server.HTTPServer(("127.0.0.1", 0), Cluster) as server, tempfile.TemporaryDirectory() as cache:
+        os.environ["KUBECACHEDIR"] = cache
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for change, size in (("replicas=3", "10Gi"), ("storage.size=30Gi", "30Gi"), ("fullnameOverride=new", "17Gi")):
+            done = template("--dry-run=server", f"--kube-apiserver=http://127.0.0.1:{server.server_port}",
+                            f"--kubeconfig={os.devnull}", "--disable-openapi-validation", "--take-ownership",
+                            "--set=rollout.guard=false", f"--set={change}")
+            if f"storage: {size}}}" not in done.stdout:
+                errors.append(f"with {change} beside a release with 10Gi, the size is not {size}\n{done.stderr}")
+        server.shutdown()
     return errors
 
 
@@ -159,7 +211,7 @@ def main():
         os.environ["PATH"] += ":" + got.stdout.strip()
     errors = check_reloadable_flags()
     errors += [f"{path} is a symbolic link, which Flux would drop" for path in CHART.rglob("*") if path.is_symlink()]
-    errors += check_examples() + check_log_format()
+    errors += check_examples() + check_existing_size() + check_log_format()
     for change, unwanted in ABSENT:
         done = template("--set-json", change)
         if done.returncode != 0 or unwanted in done.stdout:

@@ -11,6 +11,17 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ include "op
 {{- merge (printf "{%s}" (include "op-conductor.selector" .) | fromYaml) (.Values.commonLabels | default dict) | toJson }}
 {{- end }}
 
+{{/* Claim templates are immutable, so the default of values.yaml must not replace the size of an existing release. */}}
+{{- define "op-conductor.storageSize" }}
+{{- $size := .Values.storage.size }}
+{{- if eq $size "17Gi" }}
+  {{- range ((lookup "apps/v1" "StatefulSet" .Release.Namespace (include "op-conductor.name" .)).spec).volumeClaimTemplates }}
+    {{- if eq .metadata.name "raft" }}{{ $size = .spec.resources.requests.storage }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- $size }}
+{{- end }}
+
 {{/* What values.schema.json cannot check. */}}
 {{- define "op-conductor.check" }}
 {{- if not .Values.image }}
@@ -25,6 +36,9 @@ app.kubernetes.io/name: op-conductor, app.kubernetes.io/instance: {{ include "op
   {{- else if not (or $client.container (contains "$(POD_" $client.url)) }}
     {{- fail (printf "each conductor needs its own %s: set %s.container, or put $(POD_INDEX) into %s.url" $key $key $key) }}
   {{- end }}
+{{- end }}
+{{- if not (regexMatch "^([0-9.]+([GTPE]i?|e(9|[1-9][0-9]))|[0-9]{3,}Mi?|[0-9]{6,}(k|Ki)|[0-9]{9,})$" .Values.storage.size) }}
+  {{- fail (printf "storage.size is %q, which has a wrong unit: write it as Kubernetes does, for example 17Gi" .Values.storage.size) }}
 {{- end }}
 {{- if and .Values.l1Url .Values.l1Secret }}
   {{- fail "set l1Url or l1Secret, not both" }}

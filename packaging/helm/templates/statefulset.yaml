@@ -126,7 +126,7 @@ spec:
     - metadata: {name: raft}
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: {{ .Values.storage.size -}} }}
+        resources: {requests: {storage: {{ include "op-conductor.storageSize" . -}} }}
         {{- with .Values.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
