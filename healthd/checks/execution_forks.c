@@ -41,12 +41,34 @@ bool execution_schedule_is_told(const struct execution_schedule *s)
 
 enum verdict { UNCHECKED, AGREES, DIFFERS };
 
-static enum verdict judge_by_times(const struct execution_schedule *s, uint64_t time_s)
+/* op-geth lists these forks, and has --override flags for them, but its support ended before it had their rules. */
+static bool is_beyond_op_geth(const char *name)
 {
+    return strcmp(name, "karst") == 0 || strcmp(name, "lagoon") == 0;
+}
+
+static bool shares_its_time(const struct rollup_rules *rules, const struct hard_fork *fork)
+{
+    FOR_EACH_FORK (other, rules->forks)
+        if (other != fork && other->time_s == fork->time_s && fork_concerns_execution(other->name))
+            return true;
+    return false;
+}
+
+static bool has_time(const struct execution_schedule *s, uint64_t time_s)
+{
+    return s->has_times && (time_s == s->current_s || time_s == s->next_s || time_s == s->last_s);
+}
+
+static enum verdict judge_by_times(const struct rollup_rules *rules, const struct execution_schedule *s,
+                                   const struct hard_fork *fork)
+{
+    const uint64_t time_s = fork->time_s;
     if (!s->has_times || time_s < s->current_s)
         return UNCHECKED;
-    if (time_s == s->current_s || time_s == s->next_s || time_s == s->last_s)
-        return AGREES;
+    /* eth_config shows a time once, so a client that knows only one of two forks at that time gives the same answer. */
+    if (has_time(s, time_s))
+        return shares_its_time(rules, fork) ? UNCHECKED : AGREES;
     /* eth_config leaves out the forks between the next and the last one. */
     return s->next_s < time_s && time_s < s->last_s ? UNCHECKED : DIFFERS;
 }
@@ -55,18 +77,22 @@ static enum verdict judge_by_list(const struct execution_schedule *s, const stru
 {
     if (!s->has_list)
         return UNCHECKED;
-    return forks_find_time(s->list, fork->name) == fork->time_s ? AGREES : DIFFERS;
+    if (forks_find_time(s->list, fork->name) != fork->time_s)
+        return DIFFERS;
+    /* A client that does not name itself may be op-geth, whose list proves nothing about a fork after Jovian. */
+    return fork_is_known(fork->name) && !is_beyond_op_geth(fork->name) ? AGREES : UNCHECKED;
 }
 
 /* Returns whether the execution client applies a fork of op-node at the same time. */
-static enum verdict judge(const struct execution_schedule *s, const struct hard_fork *fork)
+static enum verdict judge(const struct rollup_rules *rules, const struct execution_schedule *s,
+                          const struct hard_fork *fork)
 {
-    const enum verdict by_list = judge_by_list(s, fork), by_times = judge_by_times(s, fork->time_s);
+    const enum verdict by_list = judge_by_list(s, fork), by_times = judge_by_times(rules, s, fork);
     if (s->kind == EXECUTION_GETH)
         return by_list;
     if (relies_on_times(s))
         return by_times;
-    if (by_list == DIFFERS && by_times != AGREES)
+    if (by_list == DIFFERS && !has_time(s, fork->time_s))
         return DIFFERS;
     return by_list == AGREES && by_times == AGREES ? AGREES : UNCHECKED;
 }
@@ -91,13 +117,21 @@ static void note_difference(struct execution_forks *result, const struct hard_fo
     result->client_time_s = client_time_s;
 }
 
+/* op-geth goes on under the old rules, so such a fork remains a difference after the head has passed it. */
+static void check_forks_beyond_op_geth(const struct rollup_rules *rules, struct execution_forks *result)
+{
+    FOR_EACH_FORK (fork, rules->forks)
+        if (is_beyond_op_geth(fork->name))
+            note_difference(result, fork, FORK_NEVER);
+}
+
 static void check_op_node_forks(const struct rollup_rules *rules, const struct execution_schedule *s, uint64_t head_s,
                                 struct execution_forks *result)
 {
     FOR_EACH_FORK (fork, rules->forks) {
         if (fork->time_s <= head_s || !fork_concerns_execution(fork->name))
             continue;
-        const enum verdict verdict = judge(s, fork);
+        const enum verdict verdict = judge(rules, s, fork);
         if (verdict == DIFFERS)
             note_difference(result, fork, find_client_time(rules, s, fork->name));
         else if (verdict == UNCHECKED)
@@ -132,9 +166,13 @@ struct execution_forks execution_forks_compare(const struct rollup_rules *rules,
                                                uint64_t head_s)
 {
     struct execution_forks result = {0};
-    if (!rollup_rules_are_known(rules) || !execution_schedule_is_told(s))
+    if (!rollup_rules_are_known(rules))
         return result;
-    result.agree_before_s = FORK_NEVER;
+    result.agree_before_s = execution_schedule_is_told(s) ? FORK_NEVER : 0;
+    if (s->kind == EXECUTION_GETH)
+        check_forks_beyond_op_geth(rules, &result);
+    if (!execution_schedule_is_told(s))
+        return result;
     check_op_node_forks(rules, s, head_s, &result);
     if (relies_on_times(s)) {
         check_client_time(rules, s->next_s, head_s, &result);

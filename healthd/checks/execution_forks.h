@@ -5,7 +5,8 @@
  *
  * No single method tells which forks a client will apply:
  *
- *   op-geth  debug_chainConfig lists the forks that it knows. eth_config has only Ethereum's forks.
+ *   op-geth  debug_chainConfig lists its forks, but also Karst and Lagoon, which it does not implement. eth_config has
+ *            only Ethereum's forks.
  *   op-reth  eth_config has the times, but not the names, of its current, next and last fork. debug_chainConfig repeats
  *            the genesis file, including forks that the client is too old to know.
  *
@@ -19,7 +20,7 @@
 
 #include <cJSON.h>
 
-/* What the execution client has told. It is all zero before the first answer. */
+/* What the execution client has told. It is all zero before the first answer, and may have only `kind`. */
 struct execution_schedule {
     enum execution_kind kind;
     bool has_list; /* debug_chainConfig has answered with `list`. */

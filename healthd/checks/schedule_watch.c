@@ -37,8 +37,10 @@ static void finish(struct schedule_watch *w)
         return;
     }
     w->uses_peer_check_url = false;
-    if (!execution_schedule_is_told(&w->schedule))
+    if (!execution_schedule_is_told(&w->schedule)) {
+        w->schedule.kind = w->partial.kind; /* That alone shows which forks op-geth lacks. */
         w->next_ns = clock_mono_ns() + SCHEDULE_RETRY_MS * MS_NS;
+    }
 }
 
 /* Returns false if the client is down or overloaded. The poll then ends. */
@@ -74,7 +76,10 @@ static void on_version(void *ctx, const struct rpc_answer *a)
     struct schedule_watch *w = ctx;
     if (!end_call(w, a))
         return;
-    w->partial.kind = a->rc == NODE_OK ? execution_kind_detect(cJSON_GetStringValue(a->result)) : w->schedule.kind;
+    if (a->rc == NODE_OK)
+        w->partial.kind = execution_kind_detect(cJSON_GetStringValue(a->result));
+    else if (execution_schedule_is_told(&w->schedule))
+        w->partial.kind = w->schedule.kind;
     if (w->partial.kind == EXECUTION_GETH)
         ask(w, "debug_chainConfig", on_list);
     else
@@ -87,7 +92,7 @@ void schedule_watch_note_check(struct schedule_watch *w, bool has_head, uint64_t
         schedule_watch_hurry(w);
     } else if (w->call == NULL && now_ns >= w->next_ns) {
         w->next_ns = now_ns + SCHEDULE_POLL_MS * MS_NS;
-        if (w->misses++ >= SCHEDULE_MISSES_MAX)
+        if (w->misses++ >= SCHEDULE_MISSES_MAX && execution_schedule_is_told(&w->schedule))
             memset(&w->schedule, 0, sizeof w->schedule);
         begin(w);
     }

@@ -96,7 +96,8 @@ static void report_execution_fork(struct doctor_report *r, const struct member_s
     doctor_add(r, member_is_other_replica(m) ? DOCTOR_WARNING : judge_urgency(e->left_s),
                FINDING_EXECUTION_FORK_DIFFERS,
                "upgrade both clients to versions that know the fork, give them the same time, and restart them. "
-               "op-geth needs an --override flag or another geth init, because it ignores a changed genesis file",
+               "op-geth ignores a changed genesis file, and needs an --override flag. For Karst or later, replace it "
+               "with op-reth",
                "%s", text);
 }
 
@@ -111,8 +112,9 @@ static void check_next_fork(struct doctor_report *r, const struct conductor_stat
         doctor_pass(r, FINDING_FORK_UNCHECKED, "the next hard fork is %s", text);
     else
         doctor_advise(r, FINDING_FORK_UNCHECKED,
-                      "check those members' clients yourself. A conductor checks them from release 0.6.0 on, if the "
-                      "execution client serves it the web3 API and, with op-geth, the debug API",
+                      "check those members' clients yourself. A conductor needs the execution client's web3 API and, "
+                      "with op-geth, "
+                      "its debug API. It cannot check two forks with the same time on op-reth",
                       "the next hard fork is %s", text);
 }
 
