@@ -282,7 +282,7 @@ void children_init(struct runtime *rt)
     rt->children[CHILD_RPCD].backoff.stable_ms = RPCD_STABLE_MS;
     child_init(node, LIFE_KIND_NODE, "op-node", &node_style, &rt->hooks, rt->loop, rt->out);
     known_secrets_add(&node_secrets, rt->workers.node_token, strlen(rt->workers.node_token));
-    known_secrets_find(&node_secrets, rt->op_node.argv);
+    known_secrets_find(&node_secrets, rt->opts->node_argv);
     known_secrets_find(&node_secrets, rt->op_node.envp);
     node_log.instance = clock_wall_ms();
     node->node_key = (uint64_t)crc32c(0, rt->opts->storage_dir, strlen(rt->opts->storage_dir)) << 32 |

@@ -1,6 +1,7 @@
 /* The entry point of op-conductor: reads the options, sets up the log and runs the supervisor. */
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/redact.h"
 #include "shared/worker/memory_policy.h"
 #include "supervisor/check/check.h"
 #include "supervisor/config/config_file.h"
@@ -46,6 +47,29 @@ static int run(struct options *opts, const struct config_file *config, const str
     }
 }
 
+/* Returns a copy of the arguments in one allocation, or NULL when out of memory. The URLs in the originals, which the
+ * kernel shows to every local user, are then redacted. Flags such as --node.rpc come from the Go op-conductor, so a
+ * password in them cannot be refused. */
+static char **take_arguments(int argc, char *argv[])
+{
+    size_t bytes = 0;
+    for (int i = 0; i < argc; i++)
+        bytes += strlen(argv[i]) + 1;
+    char **copy = calloc(1, ((size_t)argc + 1) * sizeof *copy + bytes + REDACT_TEXT_SIZE(bytes));
+    if (copy == NULL)
+        return NULL;
+    char *text = (char *)(copy + argc + 1), *const redacted = text + bytes;
+    for (int i = 0; i < argc; i++) {
+        const size_t len = strlen(argv[i]);
+        copy[i] = memcpy(text, argv[i], len);
+        text += len + 1;
+        const size_t shown = redact_text(argv[i], len, redacted, REDACT_TEXT_SIZE(bytes));
+        memset(argv[i], ' ', len);
+        memcpy(argv[i], redacted, shown < len ? shown : len);
+    }
+    return copy;
+}
+
 int main(int argc, char *argv[])
 {
     static struct config_file config;
@@ -54,13 +78,15 @@ int main(int argc, char *argv[])
     memory_forbid_dumps();
     if (fd_fill_standard(O_RDWR) < 0)
         return EXIT_FAILURE;
-    struct output *out = output_new(STDOUT_FILENO, OUTPUT_BUFFER_BYTES);
+    char **arguments = take_arguments(argc, argv);
+    struct output *out = arguments != NULL ? output_new(STDOUT_FILENO, OUTPUT_BUFFER_BYTES) : NULL;
     if (out == NULL) {
+        free(arguments);
         static const char text[] = "op-conductor: error: out of memory\n";
         (void)fd_write_all(STDERR_FILENO, text, sizeof text - 1);
         return EXIT_FAILURE;
     }
-    config_file_start(&config, argc, argv, environ, isatty(STDOUT_FILENO) == 1, &opts, &report);
+    config_file_start(&config, argc, arguments, environ, isatty(STDOUT_FILENO) == 1, &opts, &report);
     int code = run(&opts, &config, &report, out);
     output_finish(out, LAST_LINES_MS);
     log_set_sink(NULL, NULL);
@@ -68,5 +94,6 @@ int main(int argc, char *argv[])
     options_report_free(&report);
     options_free(&opts);
     config_file_free(&config);
+    free(arguments);
     return code;
 }

@@ -78,7 +78,6 @@ directory. The conductor uses such a value as it is, and warns at startup and in
 | A number or an address that reads differently than it looks | `050050` (octal), `010.0.0.1`, `10.0.1` |
 | A name that sets nothing | `op_conductor_paused`, or `PAUSED` in the file |
 | A [certificate that is not read](security.md#use-cert-manager-or-your-own-ca) | An indented PEM block |
-| An [admin API that is open to the network](security.md#op-nodes-admin-api) | A managed op-node without `--rpc.addr` |
 
 A managed op-node's command and variables are checked too, but not a hook or a script after `sh -c`, which a shell does read. If a
 password in a URL causes a warning, percent-encode it. The scheme of a URL may be in upper case.

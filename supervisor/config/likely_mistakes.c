@@ -176,38 +176,6 @@ static const char *find_mistake_in_command(char *const *argv)
     return mistake;
 }
 
-/* Returns the client whose name the program has, perhaps followed by a version, or NULL. */
-static const struct client *find_client(const char *program)
-{
-    const char *slash = strrchr(program, '/'), *name = slash != NULL ? slash + 1 : program;
-    for (unsigned kind = CLIENT_OP_NODE; kind < CLIENT_KIND_COUNT; kind++) {
-        const struct client *client = client_of(kind);
-        const size_t len = strlen(client->name);
-        if (starts_with(name, client->name) && name[len + strspn(name + len, "-_.v0123456789")] == '\0')
-            return client;
-    }
-    return NULL;
-}
-
-/* Every client listens on all addresses by default. A start script may set an address that the conductor cannot see,
- * so it gets no warning. A program counts as a script if it has no client's name, or if nothing visible enables the
- * admin API, which every sequencer needs. */
-static void find_open_admin_api(struct options *opts, char *const envp[])
-{
-    char entry[ENV_NAME_SIZE];
-    if (opts->node_argv == NULL || opts->node_argv[0] == NULL)
-        return;
-    const struct client *client = find_client(opts->node_argv[0]);
-    if (client == NULL || !options_node_switch_is(opts, envp, "rpc.enable-admin", client->admin_variable, true) ||
-        options_find_node_setting(opts, envp, "rpc.addr", client->rpc_addr_variable) != NULL)
-        return;
-    /* As a mistake of --node.command, this would be given as the cause of any error about that flag. */
-    snprintf(entry, sizeof entry, "%s=", client->rpc_addr_variable);
-    record(opts, MISTAKE_IN_VALUE, entry,
-           "is not set and op-node's command has no --rpc.addr, so its admin API is open to the network without a "
-           "token: add --rpc.addr=127.0.0.1 to that command, or another address if --node.rpc or other hosts need it");
-}
-
 static bool has_any_prefix(const char *entry, const char *const *prefixes)
 {
     for (; *prefixes != NULL; prefixes++)
@@ -306,7 +274,6 @@ void options_find_likely_mistakes(struct options *opts, const struct given *give
     record(opts, MISTAKE_IN_VALUE, "node.command", find_mistake_in_command(opts->node_argv));
     for (char *const *entry = given->envp; entry != NULL && *entry != NULL; entry++)
         record(opts, MISTAKE_IN_VALUE, *entry, find_mistake_in_variable(opts, *entry));
-    find_open_admin_api(opts, given->envp);
     record(opts, MISTAKE_IN_VALUE, "SSL_CERT_FILE=", find_mistake_in_pem_file(env_find(given->envp, "SSL_CERT_FILE")));
     find_mistakes_in_pem_files(opts);
 }

@@ -69,6 +69,10 @@ void options_read_sync_mode(struct options *opts, const struct given *given);
  * there is none. */
 const char *options_find_bad_argument(char *const *argv);
 
+/* Rejects a key that would stay on a command line, and a --node.rpc that cannot reach the managed op-node on loopback
+ * (node_exposure.h). Returns 0, or a negative code with the reason in `err`. */
+int options_check_node_exposure(const struct options *opts, const struct given *given, char *err, size_t err_size);
+
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, but nothing is expanded, and a
  * newline counts as a blank. *ret_argv is NULL-terminated, and the caller frees it with one free(). Returns 0,
  * OC_ESYNTAX (an open quote or a trailing backslash) or -ENOMEM. */

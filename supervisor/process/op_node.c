@@ -61,15 +61,17 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
         }
         n->user.is_dedicated = true;
     }
-    n->envp =
-        child_environment_build_node(envp, opts->raft_replica ? NULL : rpc_url, child_line_is_json(opts->log_format));
     static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT, no_engine_sync[] = "--" CLIENT_ENGINE_SYNC_FLAG "=false";
-    n->argv_without_el_sync = add_argument(opts->node_argv, opts->node_engine_sync ? no_engine_sync : own_head);
+    if (private_command_make(opts, envp, &n->command) == 0) {
+        n->envp = child_environment_build_node(n->command.envp, opts->raft_replica ? NULL : rpc_url,
+                                               child_line_is_json(opts->log_format));
+        n->argv_without_el_sync = add_argument(n->command.argv, opts->node_engine_sync ? no_engine_sync : own_head);
+    }
     if (n->envp == NULL || n->argv_without_el_sync == NULL) {
         snprintf(error, error_size, "out of memory");
         return -ENOMEM;
     }
-    n->argv = opts->node_argv;
+    n->argv = n->command.argv;
     return 0;
 }
 
@@ -77,6 +79,7 @@ void op_node_free(struct op_node *n)
 {
     free(n->argv_without_el_sync);
     free(n->envp);
+    private_command_free(&n->command);
 }
 
 int op_node_prepare(struct op_node *n, struct spawn_spec *spec, char *error, size_t error_size)

@@ -2,14 +2,15 @@
 #ifndef OC_SUPERVISOR_PROCESS_OP_NODE_H
 #define OC_SUPERVISOR_PROCESS_OP_NODE_H
 
-#include "supervisor/config/options.h"
+#include "supervisor/config/node_exposure.h"
 #include "supervisor/process/role_users.h"
 #include "supervisor/process/spawn.h"
 
 #include <limits.h>
 
 struct op_node {
-    char *const *argv;           /* op-node's command, borrowed from the options, or NULL if op-node is unmanaged. */
+    struct private_command command;
+    char *const *argv;           /* The arguments in `command`, or NULL if op-node is unmanaged. */
     char **argv_without_el_sync; /* A copy of argv with an extra argument that turns execution-layer sync off. */
     bool disables_el_sync;       /* Whether the next start, and only that one, uses argv_without_el_sync. */
     char **envp;

@@ -22,8 +22,8 @@ OP_NODE = """#!/bin/sh
 [ -e "$0.url" ] && exec sleep 60
 echo "lvl=warn msg=\\"Unknown env var\\" env_var=OP_NODE_P2P_SEQUENCER_KYE=$OP_NODE_P2P_SEQUENCER_KYE"
 echo "lvl=warn addr=$OP_NODE_CONDUCTOR_RPC"
-echo "lvl=warn err=\\"no such project: ${1##*/}\\" header=$3"
-echo "lvl=crit message=\\"address unavailable (${1#*=})\\""
+echo "lvl=warn err=\\"no such project: ${OP_NODE_L1_ETH_RPC##*/}\\" header=$OP_NODE_L1_BEACON_HEADER"
+echo "lvl=crit message=\\"address unavailable ($OP_NODE_L1_ETH_RPC)\\""
 echo "$OP_NODE_CONDUCTOR_RPC" > "$0.url"
 exit 1
 """
@@ -83,7 +83,7 @@ def test_repeated(bin_dir):
         program, other, block = c.dir / "op-node", KEY[::-1], "0x" + "b10c" * 16
         program.write_text('#!/bin/sh\necho unknown "$@" $GENESIS_HASH http://a:1,http://b:1; exec sleep 60\n')
         program.chmod(0o755)
-        words = f"'--p2p.sequencer.key {KEY}' --key:{other}. --l1=l1.example/{PROVIDER_KEY} --l2=u:{2 * PASSWORD}@el"
+        words = f"'--p2p.sequencer.kye {KEY}' --key:{other}. --l1=l1.example/{PROVIDER_KEY} --l2=u:{2 * PASSWORD}@el"
         c.write(f"GENESIS_HASH={block}\n", NODE_COMMAND=f'"{program} {words}"', METRICS_ENABLED="true",
                 METRICS_ADDR="127.0.0.1", METRICS_PORT=0, NODE_RPC=f"http://{node}/{PROVIDER_KEY}",
                 L1_RPC=f"http://{PASSWORD}.localhost:{c.dead_port}")

@@ -1,0 +1,19 @@
+/* Keeps the managed op-node's secrets off its command line, which every local user can read, and its admin API off the
+ * network. Both work through variables, which a client uses only where its command has no flag. */
+#ifndef OC_SUPERVISOR_CONFIG_NODE_EXPOSURE_H
+#define OC_SUPERVISOR_CONFIG_NODE_EXPOSURE_H
+
+#include "supervisor/config/options.h"
+
+/* A command and its environment. The arrays and `text` are owned, and the other strings are borrowed. */
+struct private_command {
+    char **argv, **envp;
+    char *text; /* The added variables. */
+};
+
+/* Copies opts->node_argv and `envp`. The flags with secrets become variables, and the RPC of each kind of client gets a
+ * loopback address unless a variable names one. Returns 0 or -ENOMEM. The caller frees *ret in either case. */
+int private_command_make(const struct options *opts, char *const envp[], struct private_command *ret);
+void private_command_free(struct private_command *command);
+
+#endif
