@@ -124,7 +124,7 @@ static bool depends_on_leader(const struct conductor_status *status)
 static bool rules_out_sequencing(enum ready_reason readiness)
 {
     return readiness == READY_PAUSED || readiness == READY_NODE_DOWN || readiness == READY_CONDUCTOR_DISABLED ||
-           readiness == READY_OTHER_CHAIN || readiness == READY_REJECTS_BLOCK;
+           readiness == READY_OTHER_CHAIN || readiness == READY_REJECTS_BLOCK || readiness == READY_CLIENT_CAN_FORK;
 }
 
 bool preflight_transfer(const struct conductor_status *status, char ret_why[PREFLIGHT_WHY_SIZE])

@@ -31,6 +31,11 @@ static void check_kind(struct doctor_report *r, const struct conductor_status *s
                       "the kind of client is not known, so the conductor cannot work around its quirks");
     else if (*client->caveat == '\0')
         doctor_pass(r, FINDING_CLIENT_LIMITED, "the client is %s", client->name);
+    else if (s->readiness == READY_CLIENT_CAN_FORK)
+        doctor_add(r, DOCTOR_ERROR, FINDING_CLIENT_LIMITED,
+                   "let the conductor manage it (`op-conductor … -- COMMAND`), or accept unsafe reorgs with "
+                   "--node.accept-unsafe-reorgs",
+                   "the client is %s: %s. It is unmanaged, so it does not sequence", client->name, client->caveat);
     else if (!s->client.is_managed)
         doctor_add(r, DOCTOR_WARNING, FINDING_CLIENT_LIMITED,
                    "let the conductor manage it (`op-conductor … -- COMMAND`), so that it is restarted in time",

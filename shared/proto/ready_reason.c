@@ -33,6 +33,8 @@ const struct ready_reason_texts *ready_reason_texts(uint32_t reason)
                                  "op-node or its execution client rejects the next committed block"},
         [READY_OTHER_CHAIN] = {"other_chain", "on another chain", "op-node follows another chain"},
         [READY_SHARED_NODE] = {"shared_node", "shares its op-node", "another member has the same op-node"},
+        [READY_CLIENT_CAN_FORK] = {"client_can_fork", "client can fork",
+                                   "an unmanaged kona-node sequences only with --node.accept-unsafe-reorgs"},
         [READY_DRAINED] = {"drained", "drained", "drained by an operator"},
         [READY_DISK_HANGS] = {"disk_hangs", "disk hangs", "a write to the Raft log does not finish"},
         [READY_LOG_LAGS] = {"log_lags", "Raft log lags", "the Raft log lags behind the leader's"},

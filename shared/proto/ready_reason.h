@@ -38,6 +38,7 @@ enum ready_reason {
     /* The node lacks entries that were committed long ago. This reason is not sent either: see ready_consider_log_lag.
      */
     READY_LOG_LAGS,
+    READY_CLIENT_CAN_FORK, /* The client is unmanaged, and gossips blocks whose commit has failed. */
     READY_REASON_COUNT
 };
 

@@ -109,6 +109,14 @@ int check_contradictions(const struct options *opts, char *const envp[], char *e
         return 0;
     warn_about_clients(opts, envp);
     warn_about_switches(opts, envp);
+    /* A startup does not fail for this, so that the node still votes. */
+    if (options_refuse_client(opts, opts->node_kind)) {
+        snprintf(error, error_size,
+                 "an unmanaged %s forks the chain when its conductor crashes, so it would not sequence: let the "
+                 "conductor manage it with --node.command, or set --node.accept-unsafe-reorgs",
+                 client_of(opts->node_kind)->name);
+        return OC_ESYNTAX;
+    }
     if (!has_wrong_engine_secret(opts, envp))
         return 0;
     snprintf(error, error_size,

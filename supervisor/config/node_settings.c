@@ -75,6 +75,13 @@ void options_read_sync_mode(struct options *opts, const struct given *given)
         opts->node_engine_sync || (mode != NULL && strcasecmp(mode, CLIENT_SYNC_NEEDS_BLOCK) == 0);
 }
 
+bool options_refuse_client(const struct options *opts, uint32_t client_kind)
+{
+    const bool may_sequence = !opts->raft_witness && !opts->raft_replica;
+    return may_sequence && opts->node_argv == NULL && client_has(client_kind, QUIRK_GOSSIPS_REFUSED) &&
+           !opts->node_accepts_reorgs;
+}
+
 const char *options_find_bad_argument(char *const *argv)
 {
     static const char *const must_be_true[] = {"sequencer.stopped", "conductor.enabled", "sequencer.enabled"};

@@ -213,4 +213,8 @@ const char *options_find_node_setting(const struct options *opts, char *const en
 bool options_node_switch_is(const struct options *opts, char *const envp[], const char *flag_name, const char *env_name,
                             bool wanted);
 
+/* Returns whether a client of this enum client_kind must not sequence here, because it would fork the chain if the
+ * conductor crashed. */
+bool options_refuse_client(const struct options *opts, uint32_t client_kind);
+
 #endif

@@ -140,6 +140,7 @@ void supervisor_start(struct host *h)
     memset(&h->sup_page, 0, sizeof h->sup_page);
     h->node_argv[0] = (char *)"op-node";
     h->options.node_argv = h->managed ? h->node_argv : NULL;
+    h->options.node_accepts_reorgs = true;
     h->options.node_uses_el_sync = h->managed && h->world->like->first_head == FIRST_HEAD_FROM_PAYLOAD;
     h->conductor = conductor_new(&h->options, &io, clock_mono_ns());
     if (h->conductor == NULL)

@@ -1,5 +1,7 @@
 """Nothing is open by default: the RPC port, op-node's admin API and the command lines. Nor can the audit trail be
 turned off."""
+import contextlib
+import pathlib
 import subprocess
 
 import pytest
@@ -68,3 +70,34 @@ def test_audit_trail_at_every_log_level(clusters):
                            (second, "Operator request refused")):
             cl.wait_for(lambda: line in node.log_text(), 20, line)
         assert "Elected as leader" not in second.log_text()
+
+
+def test_no_secret_on_a_command_line(bin_dir):
+    key, password = "5e" * 32, "correct-horse"
+    with conductor(bin_dir) as c:
+        program = c.dir / "op-node"
+        program.write_text('#!/bin/sh\nenv > "$0.tmp"; mv "$0.tmp" "$0.env"; while sleep 1; do :; done\n')
+        program.chmod(0o755)
+        l1 = f"http://127.0.0.1:{c.dead_port}/{password}"
+        c.write(NODE_COMMAND=f"{program} --p2p.sequencer.key={key} --l1 {l1}")
+        with c.running(f"--node.rpc=http://user:{password}@127.0.0.1:{c.dead_port}") as process:
+            cl.wait_for((c.dir / "op-node.env").exists, 30, "op-node")
+            for pid in (process.pid, *cl.descendants(process.pid)):
+                with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                    shown = pathlib.Path(f"/proc/{pid}/cmdline").read_text()
+                    assert key not in shown and password not in shown, shown
+            assert c.ctl("reload").returncode == 0
+        assert set((c.dir / "op-node.env").read_text().splitlines()) >= {
+            f"OP_NODE_P2P_SEQUENCER_KEY={key}", f"OP_NODE_L1_ETH_RPC={l1}", "OP_NODE_RPC_ADDR=127.0.0.1"}
+        c.write()
+        done = c.check("--", program, f"--p2p.sequencer.key={key}")
+        assert done.returncode == 1 and "OP_NODE_P2P_SEQUENCER_KEY" in done.stderr and key not in done.stderr, done
+
+
+def test_check_refuses_an_unmanaged_kona_node(bin_dir):
+    with conductor(bin_dir) as c:
+        c.write(NODE_KIND="kona-node")
+        done = c.check()
+        assert done.returncode == 1 and "--node.accept-unsafe-reorgs" in done.stderr, done
+        for way_out in ("--node.accept-unsafe-reorgs", "--node.command=true", "--raft.replica"):
+            assert c.check(way_out).returncode == 0, way_out

@@ -12,6 +12,7 @@ from blocks import journal, replaced, resets_asked, wait_acknowledged
 from scene import OutsideNode, cl, scenario, variants, wall_ms
 
 OUTSIDE = {"form": False, "kinds": {i: OutsideNode for i in range(3)}}
+OUTSIDE_KONA = {**OUTSIDE, "like": "kona", "flags": ["--node.accept-unsafe-reorgs"]}
 DOCTOR_FOUND_ERRORS = 4
 # In hex, these are more than op-node's RPC takes, and more than that of the Rust clients.
 LARGE_BYTES = {"kona": 5_500_000, "base": 5_500_000}
@@ -73,7 +74,7 @@ def can_lead(s, node):
 
 # ---- a head of zero ----
 
-@variants(elsync={"like": "elsync"}, kona={"like": "kona"}, kona_outside={"like": "kona", **OUTSIDE})
+@variants(elsync={"like": "elsync"}, kona={"like": "kona"}, kona_outside=OUTSIDE_KONA)
 def new_chain(s):
     """The clients report a head of zero, and there is no block to give them. The chain begins all the same, and each
     node can lead."""
@@ -153,7 +154,7 @@ def head_that_the_client_lacks(s):
 # ---- kona-node ----
 
 @pytest.mark.production_timing
-@variants(managed={"like": "kona"}, outside={"like": "kona", **OUTSIDE})
+@variants(managed={"like": "kona"}, outside=OUTSIDE_KONA)
 def kona_goes_on_after_a_failed_commit(s):
     """One commit is lost. kona-node gossips that block and commits the next. The cluster takes both."""
     begin_outside(s)

@@ -24,6 +24,7 @@ static const struct {
     ROW(OTHER_CHAIN,        HEALTH,   OTHER_CHAIN,        NONE,        true),
     ROW(SHARED_NODE,        HEALTH,   SHARED_NODE,        NONE,        true),
     ROW(CONDUCTOR_DISABLED, HEALTH,   CONDUCTOR_DISABLED, NONE,        true),
+    ROW(CLIENT_CAN_FORK,    HEALTH,   CLIENT_CAN_FORK,    NONE,        true),
     ROW(NODE_UNRESPONSIVE,  HEALTH,   NODE_DOWN,          NONE,        false),
     ROW(EL_EXITED,          HEALTH,   UNHEALTHY,          NONE,        true),
     ROW(EL_UNRESPONSIVE,    HEALTH,   UNHEALTHY,          NONE,        false),

@@ -24,6 +24,7 @@ enum condition {
     COND_OTHER_CHAIN,
     COND_SHARED_NODE,
     COND_CONDUCTOR_DISABLED,
+    COND_CLIENT_CAN_FORK, /* The client gossips refused blocks, and the conductor cannot kill it in time. */
     COND_NODE_UNRESPONSIVE,
     COND_EL_EXITED,
     COND_EL_UNRESPONSIVE,
