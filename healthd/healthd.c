@@ -47,7 +47,8 @@ static const char *rc_text(uint32_t rc)
 
 static const char *verb_text(uint32_t verb)
 {
-    static const char *const names[] = {"", "start", "stop", "takeover", "adopt", "reset", "restart", "follow"};
+    static const char *const names[] = {"",      "start",   "stop",   "takeover",        "adopt",
+                                        "reset", "restart", "follow", "set recover mode"};
     return verb < sizeof names / sizeof names[0] ? names[verb] : "unknown";
 }
 
@@ -82,8 +83,9 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
         monitor_note_invalid(d->monitor, &r->head);
     /* Update the shared memory page before sending the result, because the supervisor may read the page as soon as the
      * result arrives. */
+    const bool leaves_sequencer = r->verb == NODE_CMD_ACCEPT_RUNNING || r->verb == NODE_CMD_SET_RECOVER_MODE;
     monitor_note_command(d->monitor, (enum node_tristate)r->sequencer_active,
-                         r->verb != NODE_CMD_ACCEPT_RUNNING && commands_may_be_active(d->commands), clock_mono_ns());
+                         !leaves_sequencer && commands_may_be_active(d->commands), clock_mono_ns());
     d->output.send(d->output.ctx, MSG_NODE_RESULT, request_id, r);
 }
 

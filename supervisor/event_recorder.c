@@ -129,6 +129,22 @@ bool recorder_follows_unclean_end(const struct recorder *rec)
     return rec == NULL || strcmp(rec->previous_run, UNCLEAN_TEXT) == 0;
 }
 
+bool recorder_has_left_recover_mode_on(const struct recorder *rec)
+{
+    struct event_reader *reader = rec != NULL ? event_reader_open(event_ring_fd(rec->history)) : NULL;
+    if (reader == NULL)
+        return false;
+    bool is_on = false;
+    const uint64_t newest = event_reader_newest(reader);
+    for (uint64_t i = newest > EVENT_SLOTS ? newest - EVENT_SLOTS : 0; i < newest; i++) {
+        struct event_record r;
+        if (event_reader_get(reader, i + 1, &r) == 0 && r.kind == RECORDED_RECOVER_MODE)
+            is_on = r.code != 0;
+    }
+    event_reader_close(reader);
+    return is_on;
+}
+
 const char *recorder_describe_previous_run(const struct recorder *rec)
 {
     return rec->previous_run;

@@ -27,6 +27,8 @@ int recorder_history_fd(const struct recorder *rec);
 const char *recorder_describe_previous_run(const struct recorder *rec);
 /* Returns whether the previous run did not shut down cleanly. If `rec` is NULL, that is assumed. */
 bool recorder_follows_unclean_end(const struct recorder *rec);
+/* Returns whether the history's newest recover_mode event has turned that mode on. Accepts NULL. */
+bool recorder_has_left_recover_mode_on(const struct recorder *rec);
 
 /* Timestamps the event and stores it, unless the event repeats too often. Does nothing if `rec` is NULL. If
  * r->wall_ms is set, the history keeps that time, whereas the other events stay in the order of their times. */

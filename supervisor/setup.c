@@ -165,7 +165,11 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
     fill_broker(rt);
     conductor_io_fill(rt, &io);
     rt->conductor = conductor_new(rt->opts, &io, clock_mono_ns());
-    return rt->conductor != NULL ? 0 : -ENOMEM;
+    if (rt->conductor == NULL)
+        return -ENOMEM;
+    if (recorder_has_left_recover_mode_on(rt->recorder))
+        conductor_inherit_recover_mode(rt->conductor);
+    return 0;
 }
 
 void setup_free(struct runtime *rt)

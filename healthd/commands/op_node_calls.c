@@ -82,6 +82,8 @@ static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
                                         command_on_answer, c);
     case STAGE_RESET:
         return call_node(c, "admin_resetDerivationPipeline", "[]", left_ms);
+    case STAGE_RECOVER_MODE:
+        return call_node(c, "admin_setRecoverMode", c->job.cmd.recover_mode != 0 ? "[true]" : "[false]", left_ms);
     case STAGE_START:
         return call_start(c, left_ms);
     case STAGE_ASK_ACTIVE:
@@ -94,6 +96,10 @@ static struct rpc_call *make_call(struct commands *c, uint64_t left_ms)
 
 void command_make_call(struct commands *c, uint64_t now_ns)
 {
+    /* A start is retried until its deadline, and op-node may restart and forget the mode between two tries. */
+    if (c->stage == STAGE_START && c->job.cmd.recover_mode != 0 && !c->has_set_recover_mode)
+        c->stage = STAGE_RECOVER_MODE;
+    c->has_set_recover_mode = false;
     /* Never start the sequencer after the command's deadline. This process may have been suspended while another node
      * became leader, and not every consensus client checks leadership before it starts. */
     if (c->stage == STAGE_START && now_ns >= c->job.cmd.deadline_mono_ns) {

@@ -183,7 +183,7 @@ void commands_submit(struct commands *c, uint64_t request_id, const struct msg_n
 {
     struct job job = {.request_id = request_id, .cmd = *cmd, .submitted_ns = now_ns};
     char text[TEXT_SIZE];
-    if (cmd->verb < NODE_CMD_START || cmd->verb > NODE_CMD_FOLLOW) {
+    if (cmd->verb < NODE_CMD_START || cmd->verb > NODE_CMD_SET_RECOVER_MODE) {
         refuse_job(c, &job, NODE_REFUSED, "unknown command", now_ns);
     } else if (waiting_count(c, cmd->verb == NODE_CMD_STOP) == COMMANDS_QUEUE_MAX) {
         refuse_job(c, &job, NODE_REFUSED, "too many commands are waiting", now_ns);

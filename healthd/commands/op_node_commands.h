@@ -10,6 +10,8 @@
  *                      This is safe only if a stop makes the client drop a rejected block (QUIRK_DROPS_REFUSED). A
  *                      client of unknown kind qualifies if it answers a stop with "not running", which only clients
  *                      with that quirk do.
+ *   SET_RECOVER_MODE   Turns op-node's recover mode on or off. The commands that start the sequencer can turn it on
+ *                      too, immediately before each admin_startSequencer.
  *   STOP               Stops the sequencer, and cancels all other commands. If a start is in flight, STOP first waits
  *                      briefly for its response, so that the start cannot overtake the stop.
  *

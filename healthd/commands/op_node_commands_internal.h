@@ -14,6 +14,7 @@ enum stage {
     STAGE_NEW_PAYLOAD, /* This stage and STAGE_FORKCHOICE import a block through the Engine API. */
     STAGE_FORKCHOICE,
     STAGE_RESET,
+    STAGE_RECOVER_MODE,
     STAGE_START,
     STAGE_STOP,
     STAGE_ASK_ACTIVE, /* Calls admin_sequencerActive after a start or stop has failed with an unclear error. */
@@ -70,8 +71,9 @@ struct commands {
      * instead. */
     bool skips_status;
     bool lacks_safe_head;
-    bool has_moved;     /* op-node's head has changed since the job sent it the first payload. */
-    bool is_head_stuck; /* op-node's head was still unchanged STUCK_NS after the first payload was sent. */
+    bool has_set_recover_mode; /* The previous call has turned recover mode on. */
+    bool has_moved;            /* op-node's head has changed since the job sent it the first payload. */
+    bool is_head_stuck;        /* op-node's head was still unchanged STUCK_NS after the first payload was sent. */
     uint64_t first_post_ns, asked_ns;
     bool has_stopped;     /* In a NODE_CMD_START_ON_OWN_HEAD, op-node has answered the first admin_stopSequencer. */
     uint64_t progress_ns; /* When the last payload was sent, or when op-node's head last changed. */
@@ -105,6 +107,9 @@ bool command_can_start_directly(const struct commands *c);
 void command_on_start(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 void command_on_stop(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 void command_on_active(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
+
+/* ---- op_node_recover_mode.c ---- */
+void command_on_recover_mode(struct commands *c, const struct rpc_answer *a, uint64_t now_ns);
 
 /* ---- op_node_calls.c ---- */
 /* Makes the JSON-RPC call for the current stage. */

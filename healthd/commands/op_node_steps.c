@@ -339,9 +339,16 @@ static void on_reset(struct commands *c, const struct rpc_answer *a, uint64_t no
 void command_on_answer(void *ctx, const struct rpc_answer *a)
 {
     static void (*const handlers[STAGE_COUNT])(struct commands *, const struct rpc_answer *, uint64_t) = {
-        [STAGE_READ_STATUS] = on_status,  [STAGE_QUERY_EL] = on_el_block, [STAGE_POST] = on_post,
-        [STAGE_NEW_PAYLOAD] = on_engine,  [STAGE_FORKCHOICE] = on_engine, [STAGE_RESET] = on_reset,
-        [STAGE_START] = command_on_start, [STAGE_STOP] = command_on_stop, [STAGE_ASK_ACTIVE] = command_on_active,
+        [STAGE_READ_STATUS] = on_status,
+        [STAGE_QUERY_EL] = on_el_block,
+        [STAGE_POST] = on_post,
+        [STAGE_NEW_PAYLOAD] = on_engine,
+        [STAGE_FORKCHOICE] = on_engine,
+        [STAGE_RESET] = on_reset,
+        [STAGE_START] = command_on_start,
+        [STAGE_STOP] = command_on_stop,
+        [STAGE_ASK_ACTIVE] = command_on_active,
+        [STAGE_RECOVER_MODE] = command_on_recover_mode,
     };
     struct commands *c = ctx;
     c->call = NULL;
@@ -366,6 +373,8 @@ void command_begin(struct commands *c, const struct job *job, uint64_t now_ns)
         .cmd = &c->job.cmd, .records = job->records, .own = c->head, .has_engine = c->config->engine_rpc[0] != '\0'};
     if (job->cmd.verb == NODE_CMD_STOP || job->cmd.verb == NODE_CMD_START_ON_OWN_HEAD)
         c->stage = STAGE_STOP;
+    else if (job->cmd.verb == NODE_CMD_SET_RECOVER_MODE)
+        c->stage = STAGE_RECOVER_MODE;
     else
         c->stage = command_can_start_directly(c) ? STAGE_START : STAGE_READ_STATUS;
     if (c->stage == STAGE_START)

@@ -413,7 +413,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The sequencing window of {{ $labels.job }} has expired"
-          description: "The op-nodes replace every new block with an empty one. That ends only with op-node's recover mode and a working op-batcher."
+          description: "The cluster sequences in op-node's recover mode, so blocks have no user transactions until op-batcher works again."
           runbook: docs/runbooks.md#opconductorsequencingwindowexpired
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowexpired
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowexpired{{ end }}'

@@ -54,7 +54,8 @@ static void report_closing(struct doctor_report *r, const struct conductor_statu
     else
         phrase_add(fix, sizeof fix,
                    "check that op-batcher runs, is funded, finds the active sequencer, and gets its transactions "
-                   "included. If it does, check the op-nodes' L1 and beacon endpoints");
+                   "included. Set its --max-channel-duration below two thirds of the window, or it may be waiting on "
+                   "purpose. Then check the op-nodes' L1 and beacon endpoints");
     doctor_add(r, severity, FINDING_SEQUENCING_WINDOW_CLOSING, fix, "%s", text);
 }
 
@@ -63,10 +64,10 @@ static void advise_on_next_block(struct doctor_report *r, const struct status_wi
 {
     char left[32] = "";
     phrase_add_duration(left, sizeof left, w->left_s);
-    doctor_advise(
-        r, FINDING_SEQUENCING_WINDOW_CLOSING,
-        "let the chain continue before then, with op-batcher running. Later, it may need op-node's recover mode",
-        "all blocks are on L1, but the sequencing window of the next one ends in about %s", left);
+    doctor_advise(r, FINDING_SEQUENCING_WINDOW_CLOSING,
+                  "let the chain continue before then, with op-batcher running. Later, blocks have no user "
+                  "transactions until op-batcher has caught up",
+                  "all blocks are on L1, but the sequencing window of the next one ends in about %s", left);
 }
 
 static void check_window(struct doctor_report *r, const struct conductor_status *s)
@@ -75,10 +76,10 @@ static void check_window(struct doctor_report *r, const struct conductor_status 
     if (w->has_expired)
         doctor_add(
             r, DOCTOR_ERROR, FINDING_SEQUENCING_WINDOW_EXPIRED,
-            "turn on recover mode in every sequencer's op-node with admin_setRecoverMode, then repair op-batcher "
-            "and restart it. New blocks stay only with both. The runbook says when to turn that mode off",
+            "repair op-batcher, and run it with --batch-type=0 until this finding ends. The cluster turns op-node's "
+            "recover mode on and off by itself. An op-node without admin_setRecoverMode is not started, so upgrade it",
             "the sequencing window has expired. No batch has reached L1 within %" PRIu64
-            " L1 blocks, so the op-nodes derive empty blocks in place of the sequencer's",
+            " L1 blocks, so the op-nodes derive empty blocks, and new blocks can have no user transactions",
             w->size);
     else if (w->size == 0 || 3 * w->used < 2 * w->size)
         return;

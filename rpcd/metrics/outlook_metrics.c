@@ -3,9 +3,9 @@
 #include "rpcd/metrics/node_metrics.h"
 #include "rpcd/status/fork_outlook.h"
 #include "rpcd/status/heads.h"
-#include "rpcd/status/sequencing_window.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/min_max.h"
+#include "shared/shm/sequencing_window.h"
 
 #include <inttypes.h>
 

@@ -285,6 +285,11 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
     case RECORDED_SEQUENCER:
         describe_change(r, ret, size);
         return;
+    case RECORDED_RECOVER_MODE:
+        snprintf(ret, size, "%s",
+                 r->code != 0 ? "turning op-node's recover mode on: the sequencing window has expired"
+                              : "turned op-node's recover mode off: batches reach L1 in time again");
+        return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");
         return;

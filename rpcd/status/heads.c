@@ -11,16 +11,6 @@ bool heads_is_known(const struct block_id *block)
     return !block_id_equal(block, &none);
 }
 
-bool heads_are_usable(const struct page_consensus *c, const struct page_server *member)
-{
-    return member->report_age_ms <= LIMIT_UNREACHABLE_MS && !chain_id_differs(&member->report.facts.chain, &c->chain);
-}
-
-uint64_t heads_derived_number(const struct msg_status_report *r)
-{
-    return max_u64(r->safe_head.number, r->derivation.local_safe.number);
-}
-
 static uint64_t lag_s(const struct msg_health *h, uint64_t now_s, uint64_t timestamp)
 {
     return h->node_reachable != 0 && timestamp != 0 && now_s > timestamp ? now_s - timestamp : 0;

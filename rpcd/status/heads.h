@@ -3,19 +3,10 @@
 #ifndef OC_RPCD_STATUS_HEADS_H
 #define OC_RPCD_STATUS_HEADS_H
 
-#include "shared/shm/page_contents.h"
+#include "shared/shm/page_members.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-/* Visits every server of the consensus page, replicas included. */
-#define FOR_EACH_PAGE_SERVER(s, page)                                                                                  \
-    for (const struct page_server *(s) = (page)->servers; (s) < (page)->servers + (page)->server_count; (s)++)
-
-/* Returns whether the member's status report is recent, and its op-node is not on another chain. */
-bool heads_are_usable(const struct page_consensus *c, const struct page_server *member);
-/* Returns the newest block that the member's op-node has derived from L1. */
-uint64_t heads_derived_number(const struct msg_status_report *r);
 
 /* Returns false for an all-zero block ID, with which op-node reports that it has no such block yet. */
 bool heads_is_known(const struct block_id *block);

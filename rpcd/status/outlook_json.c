@@ -2,10 +2,10 @@
 
 #include "rpcd/status/fork_outlook.h"
 #include "rpcd/status/heads.h"
-#include "rpcd/status/sequencing_window.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/min_max.h"
 #include "shared/payload/hex.h"
+#include "shared/shm/sequencing_window.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -64,6 +64,7 @@ bool event_belongs_in_history(const struct event_record *r)
         {RECORDED_STALL, NULL},
         {RECORDED_HOLE, NULL},
         {RECORDED_HOLE_END, NULL},
+        {RECORDED_RECOVER_MODE, NULL},
         {RECORDED_HEAD, "rewound"},
         {RECORDED_HEAD, "withdrawn"},
         {RECORDED_HEAD, "adopted"},

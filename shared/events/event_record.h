@@ -56,7 +56,8 @@
  *   HOLE_END      Such a hole has ended. The fields are those of HOLE.
  *   SEQUENCER     The chain has changed to this node's blocks, beginning with block `count`. `subject` is the member
  *                 that built the previous block, or "" if that is unknown. `duration_us` is the gap after `head`, or 0
- *                 if that is unknown. `text`, `detail` and `code` are those of STALL. */
+ *                 if that is unknown. `text`, `detail` and `code` are those of STALL.
+ *   RECOVER_MODE  This conductor is turning op-node's recover mode on (`code` 1), or has turned it off (`code` 0). */
 #define EVENT_KINDS(X)                                                                                                 \
     X(STARTED, "started")                                                                                              \
     X(STOPPING, "stopping")                                                                                            \
@@ -83,7 +84,8 @@
     X(STALL, "stall")                                                                                                  \
     X(HOLE, "hole")                                                                                                    \
     X(HOLE_END, "hole_end")                                                                                            \
-    X(SEQUENCER, "sequencer_change")
+    X(SEQUENCER, "sequencer_change")                                                                                   \
+    X(RECOVER_MODE, "recover_mode")
 
 enum event_kind {
     RECORDED_NONE,

@@ -83,6 +83,7 @@ enum node_verb {
     NODE_CMD_RESET,             /* Reset the derivation pipeline, if `head` is still the L1 origin of op-node's head. */
     NODE_CMD_START_ON_OWN_HEAD, /* Stop the sequencer, and start it on op-node's own head if that is still `head`. */
     NODE_CMD_FOLLOW,            /* Replay the missing payloads to an op-node that does not sequence. */
+    NODE_CMD_SET_RECOVER_MODE,  /* Call admin_setRecoverMode with `recover_mode`. */
     NODE_CMD_CANCEL,            /* Abort the current replay. This command has no answer. */
     NODE_CMD_CHECK,             /* Run a full health check now. The answer is MSG_HEALTH. */
     NODE_CMD_CHECK_WEDGED       /* Find out whether the stopped sequencer is stuck on a block. There is no answer. */
@@ -100,6 +101,7 @@ struct msg_node_cmd {
     uint32_t client_kind; /* An enum client_kind. */
     uint32_t needs_blocks;
     uint64_t may_rewind;   /* op-node must abandon its newest blocks, so the replay may start below its head. */
+    uint64_t recover_mode; /* A command that starts the sequencer must turn op-node's recover mode on first. */
     struct chain_id chain; /* The cluster's chain, if known. An op-node that healthd finds on another gets no call. */
 };
 

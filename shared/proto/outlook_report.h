@@ -1,7 +1,7 @@
 /* The part of a status report that warns of failures which hit every sequencer at once: a hard fork that some clients
- * lack, the end of the sequencing window, a full disk, and an error that ends op-batcher. These facts are only shown to
- * operators. No decision reads them, because the cluster cannot know which side of a disagreement is right. Each is
- * zero if it is unknown. */
+ * lack, the end of the sequencing window, a full disk, and an error that ends op-batcher. Only the sequencing window
+ * leads to a decision. The other facts are only shown to operators, because the cluster cannot know which side of a
+ * disagreement is right. Each is zero if it is unknown. */
 #ifndef OC_SHARED_PROTO_OUTLOOK_REPORT_H
 #define OC_SHARED_PROTO_OUTLOOK_REPORT_H
 

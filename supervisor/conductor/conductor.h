@@ -51,6 +51,10 @@ struct conductor;
 struct conductor *conductor_new(const struct options *opts, const struct conductor_io *io, uint64_t now_ns);
 void conductor_free(struct conductor *c); /* `c` may be NULL. */
 
+/* Tells a new conductor that an earlier run has left op-node's recover mode on, so that it turns the mode off in time.
+ */
+void conductor_inherit_recover_mode(struct conductor *c);
+
 /* Handles a message from a running worker. The caller retains ownership of msg->fd. Returns 0, or OC_EPROTO for a
  * message type that the conductor does not handle, in which case the caller closes that worker's channel. */
 int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *msg);

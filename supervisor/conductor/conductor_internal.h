@@ -125,6 +125,9 @@ void restart_node_on_time(struct conductor *c);
 void restart_node_on_failed_commit(struct conductor *c, uint64_t request_id);
 void restart_node_on_process(struct conductor *c, bool is_up);
 
+/* ---- record_recover_mode.c ---- */
+void record_recover_mode(struct conductor *c);
+
 /* ---- publish_state.c ---- */
 /* Publishes the supervisor's shared memory page if its contents have changed. */
 void conductor_publish_page(struct conductor *c);

@@ -583,5 +583,6 @@ int options_check(struct options *opts, const struct given *given, char *err, si
     find_l1_proxy(&c);
     options_read_safe_lag(opts, given);
     options_read_sync_mode(opts, given);
+    options_read_recover_flag(opts, given);
     return 0;
 }

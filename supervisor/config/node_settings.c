@@ -82,6 +82,13 @@ bool options_refuse_client(const struct options *opts, uint32_t client_kind)
            !opts->node_accepts_reorgs;
 }
 
+void options_read_recover_flag(struct options *opts, const struct given *given)
+{
+    static const char flag[] = "sequencer.recover";
+    opts->node_has_recover_flag = options_node_switch_is(opts, given->envp, flag, "OP_NODE_SEQUENCER_RECOVER", true) ||
+                                  options_node_switch_is(opts, given->envp, flag, "KONA_NODE_SEQUENCER_RECOVER", true);
+}
+
 const char *options_find_bad_argument(char *const *argv)
 {
     static const char *const must_be_true[] = {"sequencer.stopped", "conductor.enabled", "sequencer.enabled"};

@@ -107,6 +107,7 @@ struct options {
     /* Whether op-node uses execution-layer sync, in which it has no head until it receives a block. */
     bool node_uses_el_sync;
     bool node_engine_sync; /* Whether op-node's deprecated --l2.engine-sync, which selects that sync mode, is set. */
+    bool node_has_recover_flag; /* Whether an operator has turned on op-node's recover mode, by --sequencer.recover. */
     uint64_t node_stop_timeout_ms;
     uint64_t node_hang_timeout_ms; /* If 0, a hung op-node is never restarted. */
     uint64_t node_restart_delay_max_ms;

@@ -64,6 +64,7 @@ void options_read_safe_lag(struct options *opts, const struct given *given);
 /* Determines whether the managed op-node uses execution-layer sync, in which it has no head until it receives a
  * block. */
 void options_read_sync_mode(struct options *opts, const struct given *given);
+void options_read_recover_flag(struct options *opts, const struct given *given);
 
 /* Returns an op-node argument that would make op-node sequence without the conductor, or not at all. Returns NULL if
  * there is none. */

@@ -1,6 +1,7 @@
 /* Checks and answers the admin calls, with the quirks of the client. */
 #include "tests/op_node_simulator/admin.h"
 
+#include "shared/base/log.h"
 #include "tests/op_node_simulator/derivation.h"
 #include "tests/op_node_simulator/head.h"
 #include "tests/op_node_simulator/sequencer.h"
@@ -14,6 +15,7 @@
 #define LEADER_TIMEOUT_MS 1000
 #define REASON_MAX_BYTES 400
 #define RPC_ERR_NOT_LEADER (-32002)
+#define RPC_ERR_NO_METHOD (-32601)
 
 static struct {
     rpc_method_fn fn;
@@ -192,6 +194,26 @@ void admin_reset_derivation_pipeline(struct sim *s, struct rpc_call *call, struc
     if (waits(s, admin_reset_derivation_pipeline, call, params))
         return;
     derivation_ask_reset(s->derivation);
+    rpc_result(call, "null");
+}
+
+void admin_set_recover_mode(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    struct json_span mode;
+    if (s->mis.value[SW_no_recover_mode]) {
+        rpc_error(call, RPC_ERR_NO_METHOD, "the method admin_setRecoverMode does not exist/is not available");
+        return;
+    }
+    if (waits(s, admin_set_recover_mode, call, params) || !rpc_param(call, params, 0, &mode))
+        return;
+    if (!json_span_is(mode, "true") && !json_span_is(mode, "false")) {
+        rpc_error(call, RPC_ERR_PARAMS, "invalid argument 0: not a boolean");
+        return;
+    }
+    s->recover_mode = json_span_is(mode, "true");
+    LOG_INFO("admin_setRecoverMode", LOG_B("mode", s->recover_mode));
+    journal_write(&s->journal, "admin_setRecoverMode", chain_head(s->chain),
+                  s->recover_mode ? "\"mode\":true" : "\"mode\":false");
     rpc_result(call, "null");
 }
 

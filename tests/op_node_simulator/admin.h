@@ -8,6 +8,7 @@ void admin_sequencer_active(struct sim *s, struct rpc_call *call, struct json_sp
 void admin_start_sequencer(struct sim *s, struct rpc_call *call, struct json_span params);
 void admin_stop_sequencer(struct sim *s, struct rpc_call *call, struct json_span params);
 void admin_reset_derivation_pipeline(struct sim *s, struct rpc_call *call, struct json_span params);
+void admin_set_recover_mode(struct sim *s, struct rpc_call *call, struct json_span params);
 void admin_override_leader(struct sim *s, struct rpc_call *call, struct json_span params);
 void admin_conductor_enabled(struct sim *s, struct rpc_call *call, struct json_span params);
 

@@ -61,6 +61,7 @@
     X(el_jovian_time, "the execution client's genesis file schedules Jovian for this Unix time")                       \
     X(el_kind, "how it tells its forks: 0 not at all, 1 as op-geth, 2 as op-reth, 3 as an op-reth before Jovian")      \
     X(no_miner_api, "the execution client does not serve miner_setMaxDASize")                                          \
+    X(no_recover_mode, "op-node does not serve admin_setRecoverMode")                                                  \
     X(seq_window, "a block without a batch that many L1 blocks after its origin is derived empty (0: never)")          \
     X(no_l1, "op-node hears nothing of L1: a running sequencer goes on, one that is started builds nothing")           \
     X(commit_old_block, "commit a rival of an older block instead of the next one, again and again")                   \

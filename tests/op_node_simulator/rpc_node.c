@@ -369,6 +369,7 @@ const struct rpc_method rpc_node_methods[] = {
     {"admin_stopSequencer", admin_stop_sequencer},
     {"admin_postUnsafePayload", do_post_unsafe_payload},
     {"admin_resetDerivationPipeline", admin_reset_derivation_pipeline},
+    {"admin_setRecoverMode", admin_set_recover_mode},
     {"admin_overrideLeader", admin_override_leader},
     {"admin_conductorEnabled", admin_conductor_enabled},
     {"opp2p_peerStats", do_peer_stats},

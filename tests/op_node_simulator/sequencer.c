@@ -155,7 +155,11 @@ static bool build(struct sequencer *q)
         .is_invalid = s->mis.value[SW_build_invalid] != 0,
         .l1 = l1_next_origin(&s->l1, &parent, slot_ms, s->cfg.l1_confs, sim_l1_known_ms(s)),
     };
-    int rc = block_build(&parent, slot_ms, &plan, &s->seed, &q->built);
+    /* Derivation builds the same block, unless --sequencer.l1-confs has held back the origin. */
+    uint64_t derived_seed = parent.number;
+    if (s->recover_mode)
+        plan.payload_bytes = 0;
+    int rc = block_build(&parent, slot_ms, &plan, s->recover_mode ? &derived_seed : &s->seed, &q->built);
     struct payload_view view;
     if (rc == 0)
         rc = payload_view_open(q->built.record, q->built.len, &view);

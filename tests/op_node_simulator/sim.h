@@ -45,6 +45,7 @@ struct sim {
     uint64_t status_turn_ms; /* monotonic: when the last caller in line gets its status */
     uint8_t jwt_secret[JWT_SECRET_BYTES];
     bool leader_overridden;
+    bool recover_mode; /* The sequencer builds the empty blocks that derivation would. A restart forgets this. */
 };
 
 /* The head may move and blocks may be built: nothing hangs, is frozen or is being reset. */

@@ -311,14 +311,10 @@ def throttled(stack, seconds=12):
 
 
 @fault
-def no_batcher(stack, seconds, recover=0):
-    """try seq_window=20, or node_flags=--sequencer.max-safe-lag=40; then recover mode for so many seconds"""
+def no_batcher(stack, seconds):
+    """try seq_window=20, or node_flags=--sequencer.max-safe-lag=40"""
     stack.processes.kill("batcher")
     time.sleep(seconds)
     stack.show()
     print("   lag:", max(map(head, SEQUENCERS)) - int(block("el", 0, "safe")["number"], 16))
     stack.processes.start("batcher")
-    for mode in (True, False) if recover else ():
-        for n in SEQUENCERS:
-            call("node", n, "admin_setRecoverMode", mode)
-        time.sleep(recover if mode else 0)

@@ -104,7 +104,7 @@ def the_sequencing_window_closes_and_expires(s):
     assert metric(node, "sequencing_window_used_ratio") >= 0.66
     cl.wait_for(lambda: problems(node)["sequencing_window_closing"]["severity"] == "error", 60, "the error", 0.2)
     assert "Gave up blocks" not in node.log_text()
-    assert "admin_setRecoverMode" in wait_finding(node, "sequencing_window_expired", 60)["fix"]
+    assert "repair op-batcher" in wait_finding(node, "sequencing_window_expired", 60)["fix"]
     for _ in range(10):
         s.wait_moving(2)
         assert not any(BLAMING_CODES & problems(member).keys() for member in s.c.nodes)

@@ -52,7 +52,8 @@ struct decide_input {
     enum wait_reason step; /* What the sequencer operation in progress waits for, or WAIT_NONE if there is none. */
     bool may_command;
     enum recovery_method recovery;
-    bool must_stop; /* This leader's sequencer must be stopped, because each further block would do harm. */
+    bool must_stop;          /* This leader's sequencer must be stopped, because each further block would do harm. */
+    bool lacks_recover_mode; /* The sequencer must be started again in recover mode (sequencer/recover_mode.h). */
     enum permit_status permit;
     /* `start` says what to wait for before starting the sequencer or accepting one that already runs. `stop` says what
      * to wait for before stopping it. */

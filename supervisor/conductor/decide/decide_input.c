@@ -160,6 +160,7 @@ struct decide_input decide_gather_input(const struct situation *s, const struct 
         return in;
     in.recovery = find_recovery_method(s, a->recovery.method);
     in.must_stop = a->recovery.must_stop || must_stop(s, a);
+    in.lacks_recover_mode = s->sequencer.lacks_recover_mode;
     in.permit = find_permit(s, a);
     in.start = find_start_wait(s, a);
     in.block = find_block_wait(f, a);

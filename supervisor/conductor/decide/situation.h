@@ -18,7 +18,8 @@ struct sequencer_summary {
     /* The first block that op-node lacks, as shown by the last rejected commit, or by the last sequencer start that
      * replayed only some of the missing blocks. It is 0 if neither has happened. */
     uint64_t next_number;
-    bool rejects_replay; /* op-node does not import the next committed block, although a replay delivered it. */
+    bool rejects_replay;     /* op-node does not import the next committed block, although a replay delivered it. */
+    bool lacks_recover_mode; /* The sequencer runs, and may lack the recover mode that it needs. */
     bool has_tried_start;
     unsigned rejected_starts; /* The number of consecutive starts that op-node has rejected. */
     enum gossip_state gossip;

@@ -20,6 +20,7 @@ struct sequencer_summary sequencer_summarize(const struct sequencer *q)
         .first_rejection_ns = q->permit.state == PERMIT_RESTORING ? q->permit.first_rejection_ns : 0,
         .next_number = q->permit.first_missing,
         .rejects_replay = replay_is_rejected(q),
+        .lacks_recover_mode = recover_mode_is_missing(q),
         .has_tried_start = q->has_ever_started || q->start.failures != 0,
         .rejected_starts = q->start.rejections,
         .misses = gossip_count_misses(&q->gossip),
@@ -36,6 +37,7 @@ bool sequencer_is_stopping_as_leader(const struct sequencer *q)
 
 bool sequencer_follow_plan(struct sequencer *q)
 {
+    recover_mode_on_time(q);
     reset_derivation_on_time(q);
     replay_on_time(q);
     return last_block_step_check_deadline(q);
@@ -84,8 +86,10 @@ void sequencer_on_resume(struct sequencer *q)
 
 void sequencer_on_node(struct sequencer *q, const struct op_node_changes *changes)
 {
-    if (q->facts->node.sequencer <= SEQUENCER_IDLE || changes->may_be_new)
+    if (q->facts->node.sequencer <= SEQUENCER_IDLE || changes->may_be_new) {
         permit_on_event(q, PERMIT_ENDED, "");
+        recover_mode_on_sequencer_end(q);
+    }
     /* The blocks that op-node missed without a peer say nothing about the leader. */
     if (changes->has_peers_again)
         gossip_reset(&q->gossip, &q->facts->cluster);
@@ -172,6 +176,7 @@ void sequencer_on_node_result(struct sequencer *q, uint64_t request_id, const st
 {
     const struct step_result r = {.text = *result->text != '\0' ? result->text : "op-node gave no reason",
                                   .node = result};
+    recover_mode_on_result(q, request_id, result);
     switch (operation_step_awaiting(q, request_id)) {
     case STEP_START:
         start_on_result(q, &r);

@@ -13,6 +13,7 @@
 #include "supervisor/conductor/decide/plan.h"
 #include "supervisor/conductor/observe/gossip.h"
 #include "supervisor/conductor/sequencer/commit_permit.h"
+#include "supervisor/conductor/sequencer/recover_mode.h"
 #include "supervisor/conductor/sequencer/sequencer_states.h"
 
 struct leadership_transfer {
@@ -104,6 +105,7 @@ struct sequencer {
     bool is_ahead;         /* The last start failed because op-node was above the consensus head. */
     bool is_closing_relay; /* Consensus has been asked to close the flashblocks relay after the current block. */
     struct permit permit;
+    struct recover_mode recover_mode;
     struct plan plan;
     struct replay replay;
     struct gossip gossip;

@@ -92,6 +92,16 @@ void permit_on_rejection(struct sequencer *q, const struct msg_head_event *m);
  * if consensus has rejected a commit since that time. */
 void permit_grant(struct sequencer *q, uint64_t checked_ns);
 
+/* ---- recover_mode.c ---- */
+bool recover_mode_is_missing(const struct sequencer *q);
+/* Sends the command of STEP_START, and makes it turn recover mode on if that is needed. */
+void recover_mode_send_start(struct sequencer *q, struct msg_node_cmd cmd, int fd);
+/* Turns the mode off when it is no longer needed, or on for a sequencer that this conductor does not restart. */
+void recover_mode_on_time(struct sequencer *q);
+void recover_mode_on_result(struct sequencer *q, uint64_t request_id, const struct msg_node_result *result);
+/* Call this when the sequencer has stopped, or op-node may have restarted. */
+void recover_mode_on_sequencer_end(struct sequencer *q);
+
 /* ---- reset_derivation.c ---- */
 /* Resets op-node's derivation pipeline if q->plan requires that and the backoff after the previous reset has ended. */
 void reset_derivation_on_time(struct sequencer *q);

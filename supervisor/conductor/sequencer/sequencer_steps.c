@@ -95,7 +95,7 @@ void operation_handle(struct sequencer *q, enum sequencer_event event, const str
         if (before == STEP_NONE)
             start_request_own_head(q);
         else
-            operation_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &r->start, r->start_fd, r->start.deadline_mono_ns);
+            recover_mode_send_start(q, r->start, r->start_fd);
         return;
     case DO_LAST_BLOCK:
         last_block_step_request(q);

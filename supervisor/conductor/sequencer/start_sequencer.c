@@ -44,7 +44,7 @@ void start_request_own_head(struct sequencer *q)
     LOG_INFO(
         "Starting the sequencer on op-node's own head so that it checks its L1 origin. Blocks built there are rejected",
         LOG_U("number", cmd.head.number), LOG_U("consensus", f->cluster.last.head.number));
-    operation_request(q, ROLE_HEALTHD, MSG_NODE_CMD, &cmd, -1, cmd.deadline_mono_ns);
+    recover_mode_send_start(q, cmd, -1);
 }
 
 void start_fail(struct sequencer *q, const struct step_result *r)

@@ -111,6 +111,8 @@ static void every_kind_has_its_sentence(void **state)
          "this node took over from a with block 8, after a gap of 2.3 s: a went silent"},
         {FROM(OPERATOR, .subject = "resume", .request = {.by = "uid 0", .command = "unpause"}),
          "operator request: end the pause, by uid 0 (typed: conductorctl unpause)"},
+        {FROM(RECOVER_MODE, .code = 1), "turning op-node's recover mode on: the sequencing window has expired"},
+        {FROM(RECOVER_MODE, .code = 0), "turned op-node's recover mode off: batches reach L1 in time again"},
         {FROM(ORDER, .subject = "news"), "an event that this version does not know (news)"},
         {FROM(HEAD, .subject = "news"), "an event that this version does not know (news)"},
         {{.kind = 1000}, "an event that this version does not know (1000)"},

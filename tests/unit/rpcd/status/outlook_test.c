@@ -3,6 +3,7 @@
 #include "healthd/rpc/rollup_config.h"
 #include "rpcd/findings/findings.h"
 #include "rpcd/status/outlook_json.h"
+#include "shared/shm/sequencing_window.h"
 #include "tests/unit/shared/testing.h"
 
 #include <stdio.h>
@@ -182,6 +183,12 @@ static void test_one_wrong_member_is_no_emergency(void **state)
     expect(DOCTOR_WARNING, "seq_window_size: 3600 on a, c; 2 on b");
     page.server_count = 2;
     expect(DOCTOR_WARNING, "seq_window_size: 3600 on a; 2 on b");
+    /* The empty blocks that b has derived early do not hide the expiry. */
+    make_cluster(4600);
+    parse("\"block_time\":2,\"seq_window_size\":2", &page.servers[1].report.outlook.clients.rules);
+    page.servers[1].report.safe_head.number = 8990;
+    page.servers[1].report.outlook.clients.derived_origin.number = 4598;
+    assert_true(sequencing_window_find(&page).has_expired);
     make_cluster(1010);
     parse(COMMON ",\"jovian_time\":1800000060", &page.servers[1].report.outlook.clients.rules);
     expect(DOCTOR_ERROR, "committed blocks can be lost");

@@ -1,7 +1,7 @@
-#include "rpcd/status/sequencing_window.h"
+#include "shared/shm/sequencing_window.h"
 
-#include "rpcd/status/heads.h"
 #include "shared/base/min_max.h"
+#include "shared/shm/page_members.h"
 
 /* What the members' reports say together. */
 struct survey {
@@ -22,7 +22,7 @@ static uint64_t size_of(const struct page_consensus *c, const struct page_server
 }
 
 /* Returns the size that most sequencers have, and the larger one in a tie. One op-node with too small a window would
- * otherwise make doctor advise recover mode for a healthy chain. */
+ * otherwise put a healthy chain into recover mode. */
 static uint64_t find_size(const struct page_consensus *c)
 {
     uint64_t best = 0;
@@ -64,12 +64,12 @@ static void note_derivation(struct survey *s, const struct msg_status_report *r)
         s->origin = r->outlook.clients.derived_origin;
 }
 
-static struct survey survey_members(const struct page_consensus *c)
+static struct survey survey_members(const struct page_consensus *c, uint64_t size)
 {
     struct survey s = {.wall_s = UINT64_MAX};
     FOR_EACH_PAGE_SERVER (member, c) {
         const struct msg_status_report *r = &member->report;
-        if (!heads_are_usable(c, member))
+        if (!heads_are_usable(c, member) || page_server_only_follows(member))
             continue;
         if (r->wall_ms != 0)
             s.wall_s = min_u64(s.wall_s, r->wall_ms / 1000);
@@ -77,7 +77,9 @@ static struct survey survey_members(const struct page_consensus *c)
             (s.l1_block_ms == 0 || r->outlook.clients.l1_block_ms < s.l1_block_ms))
             s.l1_block_ms = r->outlook.clients.l1_block_ms;
         s.unsafe_number = max_u64(s.unsafe_number, r->unsafe_head.number);
-        note_derivation(&s, r);
+        /* An op-node with too small a window derives empty blocks early, which would pass for posted ones. */
+        if (size_of(c, member) == 0 || size_of(c, member) >= size)
+            note_derivation(&s, r);
         note_l1_head(&s, r->outlook.clients.l1_number, r->outlook.clients.l1_timestamp);
         if (r->facts.endpoint_state == L1_ENDPOINT_OK && r->facts.endpoint_id == r->facts.chain.l1_id)
             note_l1_head(&s, r->facts.endpoint.head.number, r->endpoint.head_timestamp);
@@ -98,7 +100,7 @@ static uint64_t estimate_l1_number(const struct survey *s)
 struct sequencing_window sequencing_window_find(const struct page_consensus *c)
 {
     const uint64_t size = find_size(c);
-    struct survey s = survey_members(c);
+    struct survey s = survey_members(c, size);
     if (c->marks.safe > s.safe_number) {
         s.safe_number = c->marks.safe;
         s.origin = c->safe_mark_origin;

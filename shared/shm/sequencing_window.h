@@ -3,8 +3,8 @@
  * That block is the one after the highest block that any member has derived from L1. This node's own safe head would
  * not do: after each reset, op-node moves it back by a whole window and derives those blocks again. For the same
  * reason, the safe mark stands in while all op-nodes are below it. */
-#ifndef OC_RPCD_STATUS_SEQUENCING_WINDOW_H
-#define OC_RPCD_STATUS_SEQUENCING_WINDOW_H
+#ifndef OC_SHARED_SHM_SEQUENCING_WINDOW_H
+#define OC_SHARED_SHM_SEQUENCING_WINDOW_H
 
 #include "shared/shm/page_contents.h"
 
