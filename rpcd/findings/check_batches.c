@@ -92,12 +92,14 @@ static void check_window(struct doctor_report *r, const struct conductor_status 
 static void check_miner_api(struct doctor_report *r, const struct member_status *m)
 {
     if (m->is_current && m->miner_error != 0)
-        doctor_add(r, DOCTOR_WARNING, FINDING_MINER_API_FAILING,
-                   "make its --execution.rpc serve the miner API, or take this member out of op-batcher's URLs. Then "
-                   "start op-batcher again",
-                   "the execution client of %s has answered op-batcher's miner_setMaxDASize with the error %d%s. "
-                   "op-batcher exits on that, so no block becomes safe",
-                   m->id, m->miner_error, m->miner_error == METHOD_NOT_FOUND ? " (method not found)" : "");
+        doctor_add(
+            r, DOCTOR_WARNING, FINDING_MINER_API_FAILING,
+            "make its --execution.rpc serve the miner API and remove --rpc.enable-proxy=false, or take this member out "
+            "of op-batcher's URLs. Then "
+            "start op-batcher again",
+            "the conductor or execution client of %s has answered op-batcher's miner_setMaxDASize with the error %d%s. "
+            "op-batcher exits on that, so no block becomes safe",
+            m->id, m->miner_error, m->miner_error == METHOD_NOT_FOUND ? " (method not found)" : "");
 }
 
 void doctor_check_batches(struct doctor_report *r, const struct conductor_status *s)

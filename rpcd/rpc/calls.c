@@ -342,6 +342,8 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
     if (e->code != 0 || !may_execute(call, e)) {
         if (m != NULL || !call->exchange->is_batch)
             note_if_commit(call->exchange, m, e->message);
+        if (m != NULL && m->id == METHOD_SET_MAX_DA_SIZE && !is_served(call->exchange->service, m))
+            call->exchange->service->note_unserved_miner_call(call->app);
         rpc_reply_failure(call, e);
         return;
     }

@@ -157,6 +157,14 @@ def a_follower_lacks_the_miner_api(s):
         wait_gone(lead, "miner_api_failing")
 
 
+@scenario(node_flags={2: ["--rpc.enable-proxy=false"]})
+def a_follower_lacks_the_proxy(s):
+    """op-batcher exits on that member's answer too, so doctor names it."""
+    with pytest.raises(cl.RpcError, match="does not exist"):
+        s.c.nodes[2].call("miner_setMaxDASize", "0x0", "0x0")
+    assert f"of {s.c.nodes[2].name} " in wait_finding(s.c.nodes[0], "miner_api_failing")["text"]
+
+
 @pytest.mark.namespaces("mount")
 @scenario(form=False)
 def a_followers_disk_fills(s):
