@@ -153,6 +153,26 @@ def head_that_the_client_lacks(s):
 
 # ---- kona-node ----
 
+@scenario(like="kona", **OUTSIDE)
+def unmanaged_kona_does_not_sequence(s):
+    """No member is ready, and `doctor` says why. The chain begins once one conductor accepts unsafe reorgs."""
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.start_all()
+    s.c.form()
+    for n in s.c.nodes:
+        s.wait_reason(n, "client_can_fork")
+    cl.wait_for(lambda: (s.c.wait_leader().status()["waits_for"] == "op_node"), 20, "the leader to wait")
+    assert "--node.accept-unsafe-reorgs" in doctor(s.c.wait_leader())
+    assert not journal(s, "gossiped")
+    chosen = s.others(s.c.wait_leader())[0]
+    chosen.stop()
+    s.node_flags[chosen.index] = OUTSIDE_KONA["flags"]
+    s.start(chosen)
+    assert s.c.wait_sequencer(60) is chosen
+    wait_acknowledged(s)
+
+
 @pytest.mark.production_timing
 @variants(managed={"like": "kona"}, outside=OUTSIDE_KONA)
 def kona_goes_on_after_a_failed_commit(s):

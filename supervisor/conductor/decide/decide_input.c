@@ -73,6 +73,8 @@ static enum recovery_method find_recovery_method(const struct situation *s, enum
 static bool must_stop(const struct situation *s, const struct assessment *a)
 {
     const struct op_node *n = &s->facts->node;
+    if (assessment_has(a, COND(CLIENT_CAN_FORK)))
+        return true;
     if (s->sequencer.is_restoring_blocks) {
         if (op_node_has_quirk(n, QUIRK_GOSSIPS_REFUSED | QUIRK_REPEATS_REFUSED))
             return true;
@@ -119,7 +121,8 @@ static struct wait find_start_wait(const struct situation *s, const struct asses
      * only once those blocks are back. A start of the sequencer need not wait, because it replays the lost blocks. The
      * same holds for the replay that follows a rejected commit. */
     const bool needs_el_head = f->node.sequencer == SEQUENCER_RUNS && !s->sequencer.is_restoring_blocks;
-    const uint64_t unavailable = COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED) | COND(FIRST_RESET);
+    const uint64_t unavailable =
+        COND(NODE_EXITED) | COND(CONDUCTOR_DISABLED) | COND(CLIENT_CAN_FORK) | COND(FIRST_RESET);
     const struct wait waits[] = {
         {WAIT_OP_NODE, assessment_has(a, unavailable) ? DECIDE_NEVER : 0},
         {WAIT_HEALTH_CHECK, facts_first_check_due_ns(f)},

@@ -10,6 +10,7 @@
 
 static void lead_with(enum client_kind kind)
 {
+    f->opts.node_accepts_reorgs = true;
     fake_workers_up(f);
     fake_become_sequencing_leader(f);
     f->more.client.kind = kind;
@@ -19,6 +20,7 @@ static void lead_with(enum client_kind kind)
 
 static void follow_with(enum client_kind kind)
 {
+    f->opts.node_accepts_reorgs = true;
     fake_workers_up(f);
     fake_set_head(f, 10);
     struct page_server *leader = fake_add_server(f, "b", READY_OK);
@@ -104,6 +106,16 @@ static void test_other_clients_get_a_commit_error_at_once(void **state)
     request_kill(7);
     assert_int_equal(fake_take(f, MSG_ADMIN_RESULT).request_id, 7);
     assert_int_equal(f->node_kills, 0);
+}
+
+static void test_an_unmanaged_client_that_can_fork_is_stopped(void **state)
+{
+    (void)state;
+    lead_with(CLIENT_KONA);
+    f->opts.node_accepts_reorgs = false;
+    fake_heads(f, 10, 10, NODE_YES);
+    assert_int_equal(f->record.reason, READY_CLIENT_CAN_FORK);
+    assert_int_equal(count_commands(NODE_CMD_STOP), 1);
 }
 
 static void test_which_client_is_killed_before_a_commit_error(void **state)
@@ -433,6 +445,7 @@ int main(void)
         T(test_which_fault_gets_a_restart),
         T(test_a_restart_that_has_not_helped_is_not_repeated_soon),
         T(test_base_consensus_gets_time_for_a_slow_import),
+        T(test_an_unmanaged_client_that_can_fork_is_stopped),
         T(test_which_unmanaged_client_is_reset_for_a_gap),
         T(test_which_hang_gets_a_restart),
         T(test_restarts_for_hangs_back_off),
