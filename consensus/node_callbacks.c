@@ -34,6 +34,14 @@ static int io_save_term_vote(void *ctx, uint64_t term, uint64_t voted_for)
     return rc;
 }
 
+static void io_adopt_copy(void *ctx)
+{
+    struct node *n = ctx;
+    storage_adopt_copy(n->core.storage);
+    core_mark_dirty(&n->core);
+    LOG_INFO("The copied Raft storage is no longer restricted");
+}
+
 /* A server without a cluster ID joins the first cluster that sends it an entry or a snapshot. The ID is stored first,
  * because two clusters may be adding the server, and Raft could not tell their entries apart. Returns false if storing
  * the ID failed, in which case the data must not be stored either. */
@@ -263,6 +271,7 @@ struct driver_io node_driver_io(struct node *n)
         .failed = io_failed,
         .check_command = io_check_command,
         .check_snapshot = io_check_snapshot,
+        .adopt_copy = io_adopt_copy,
     };
 }
 

@@ -108,6 +108,7 @@ void publish_page(struct node *n)
     page.applied_index = view.applied_index;
     page.last_index = view.last_index;
     page.lost_tail_index = view.lost_index;
+    page.is_unchecked_copy = view.is_unchecked_copy;
     page.durable_index = view.durable_index;
     page.first_index = view.first_index;
     page.snapshot_index = view.snapshot_index;

@@ -14,6 +14,7 @@
  * because the log still has the entries.
  */
 #include "consensus/disk/disk_thread.h"
+#include "consensus/disk/inode_file.h"
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/clock.h"
@@ -80,6 +81,7 @@ struct disk {
     uint64_t end_ns;         /* When the `end` file was last saved. */
     uint64_t backoff_end_ns; /* On a slow disk, background writes are suspended until this time. Otherwise it is 0. */
     int dir_fd;
+    uint8_t storage_id[STORAGE_UUID_BYTES];
     uint64_t snapshot_bytes;
     uint64_t piece_ns; /* When the write of the current snapshot piece began. */
     int event_fd;
@@ -363,8 +365,10 @@ static void *thread_main(void *arg)
     }
     bool is_healthy = !d->failed;
     pthread_mutex_unlock(&d->mutex);
-    if (is_healthy)
+    if (is_healthy) {
         (void)save_log_end(d);
+        inode_file_renew(d->dir_fd, d->storage_id);
+    }
     return NULL;
 }
 
@@ -387,6 +391,8 @@ int disk_start(struct storage *s)
         return -ENOMEM;
     d->dir = s->dir;
     d->dir_fd = s->dir_fd;
+    memcpy(d->storage_id, s->identity.id.uuid, sizeof d->storage_id);
+    inode_file_renew(d->dir_fd, d->storage_id);
     d->segments = &s->segments;
     d->end = &s->end;
     STAILQ_INIT(&d->waiting);

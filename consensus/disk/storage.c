@@ -1,4 +1,6 @@
 /* Updates the stored identity, term and vote, and writes the first configuration of a new cluster. */
+#include "consensus/disk/disk_file.h"
+#include "consensus/disk/inode_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "consensus/entries/configuration.h"
 #include "shared/base/err.h"
@@ -50,7 +52,9 @@ static int begin_new_cluster(struct storage *s, bool is_alone)
     if (getentropy(s->identity.id.cluster_id, CLUSTER_ID_BYTES) != 0)
         return -errno;
     s->identity.id.fresh_bootstrap = is_alone;
-    return identity_file_write(&s->identity, s->dir_fd);
+    const int rc = identity_file_write(&s->identity, s->dir_fd);
+    /* Even a copy has promised nothing to a new cluster. */
+    return rc != 0 ? rc : disk_file_remove(s->dir_fd, INODE_FILE);
 }
 
 static int write_first_entry(struct storage *s, const struct membership *m, bool is_alone)
@@ -157,4 +161,9 @@ int storage_accept_lost_tail(struct storage *s)
 {
     s->meta.end_term = s->meta.end_index = 0;
     return meta_save(&s->meta);
+}
+
+void storage_adopt_copy(struct storage *s)
+{
+    inode_file_write(s->dir_fd, s->identity.id.uuid);
 }

@@ -113,6 +113,10 @@ int storage_recover(struct storage *s, struct driver_recovered *ret_recovered, c
  * Blocks until the change is durable. */
 int storage_accept_lost_tail(struct storage *s);
 
+/* Records that storage which was a file copy (inode_file.h) is the original from now on. Blocks until that is
+ * durable. */
+void storage_adopt_copy(struct storage *s);
+
 /* Raises the storage format to a feature level. Call this before storing any entry or snapshot of that level. Levels
  * below 3 change nothing. From level 3 on, payloads are retained, and releases that lack the level refuse the
  * directory. The first call for each level blocks until the change is durable. Returns 0 or -errno. */

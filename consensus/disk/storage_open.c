@@ -1,6 +1,7 @@
 /* Opens and closes the storage directory. Opening creates, locks and syncs the directory, and checks that it belongs to
  * this server. */
 #include "consensus/disk/disk_file.h"
+#include "consensus/disk/inode_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -57,7 +58,7 @@ static int scan_directory(struct storage *s, bool *ret_has_data, char ret_foreig
         const char *name = entry->d_name;
         if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, STORAGE_LOCK_FILE) == 0 ||
             strcmp(name, IDENTITY_FILE) == 0 || strcmp(name, META_FILE) == 0 || strcmp(name, END_FILE) == 0 ||
-            strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
+            strcmp(name, INODE_FILE) == 0 || strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
             continue;
         if (disk_file_number(name, SEGMENT_SUFFIX) != 0 || disk_file_number(name, SNAPSHOT_SUFFIX) != 0 ||
             strcmp(name, SEGMENT_TRUNCATE_FILE) == 0)
@@ -181,6 +182,8 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
         rc = disk_file_remove_old(s->dir_fd, SEGMENT_SUFFIX, 0);
         if (rc == 0)
             rc = disk_file_remove_old(s->dir_fd, SNAPSHOT_SUFFIX, 0);
+        if (rc == 0)
+            rc = disk_file_remove(s->dir_fd, INODE_FILE);
         if (rc == 0)
             rc = create_meta_files(s);
         s->identity.bootstrapping = s->identity.has_log = s->identity.id.fresh_bootstrap = false;

@@ -26,6 +26,7 @@
  * One loss can go unnoticed. `end` is saved about 10 ms after a single entry, but up to 1 s later under load and 10 s
  * later on a slow disk. If the process dies in that time and the entry is then damaged or zeroed, it looks like a torn
  * write. */
+#include "consensus/disk/inode_file.h"
 #include "consensus/disk/snapshot_file.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
@@ -325,7 +326,8 @@ int storage_recover(struct storage *s, struct driver_recovered *ret, char ret_te
                                      .entries = s->entries,
                                      .entry_count = (unsigned)s->entry_count,
                                      .lost_tail_term = s->meta.end_term,
-                                     .lost_tail_index = s->meta.end_index};
+                                     .lost_tail_index = s->meta.end_index,
+                                     .is_copy = inode_file_shows_copy(s->dir_fd, s->identity.id.uuid)};
     s->holds_log = s->entry_count > 0 || snapshot != NULL;
     s->entry_count = 0; /* The caller now owns the references to the entries. */
     return 0;

@@ -65,6 +65,7 @@ void driver_leave(struct driver *d)
 {
     if (d->failed)
         return;
+    driver_adopt_copy(d);
     driver_maybe_snapshot(d);
     if (driver_is_leader(d))
         driver_note_backlogs(d);
@@ -191,6 +192,7 @@ static int start(struct driver *d, struct driver_recovered *r)
         d->started = false;
         return rc;
     }
+    driver_start_copy_check(d, r->is_copy);
     driver_leave(d);
     return d->failed ? OC_EDISK : 0;
 }
@@ -259,7 +261,9 @@ struct driver_view driver_view(const struct driver *d)
         [RAFT_FOLLOWER] = RAFT_ROLE_FOLLOWER, [RAFT_CANDIDATE] = RAFT_ROLE_CANDIDATE, [RAFT_LEADER] = RAFT_ROLE_LEADER};
     const bool is_running = d->started && !d->failed, leads = is_running && driver_is_leader(d);
     const uint64_t term = raft_current_term(&d->raft);
-    const uint64_t lost_index = d->lost_tail_index != LOG_END_UNKNOWN ? d->lost_tail_index : d->log.last + 1;
+    const bool is_unchecked_copy = d->copy.state == COPY_UNCHECKED;
+    const uint64_t lost_index =
+        d->lost_tail_index == LOG_END_UNKNOWN || is_unchecked_copy ? d->log.last + 1 : d->lost_tail_index;
     /* After a follower has voted in a new term, libraft still reports the leader of the old term. */
     const bool knows_leader = leads || (is_running && d->election.leader_contact_term == term);
     const uint64_t leader_id = knows_leader ? driver_leader_id(d) : 0;
@@ -278,6 +282,7 @@ struct driver_view driver_view(const struct driver *d)
                                 .first_index = d->log.first,
                                 .snapshot_index = d->snapshot.index,
                                 .lost_index = driver_lacks_log_tail(d) ? lost_index : 0,
+                                .is_unchecked_copy = is_unchecked_copy,
                                 .elections = d->election.count,
                                 .membership = &d->latest,
                                 .committed_membership = &d->committed};

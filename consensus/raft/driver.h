@@ -117,6 +117,8 @@ struct driver_io {
      * anything is stored. A negative code makes the driver drop the message. */
     int (*check_command)(void *ctx, struct entry *command);
     int (*check_snapshot)(void *ctx, const struct snapshot *s);
+    /* Reports that storage which was a copy (driver_recovered.is_copy) needs no check at the next start. */
+    void (*adopt_copy)(void *ctx);
 };
 
 /* How long a server delays its campaign after the leader is lost, so that better candidates win first. The delay does
@@ -152,6 +154,7 @@ struct driver_recovered {
     /* If this server has a lost log tail (lost_log_tail.c), the term and index at which the log used to end. The index
      * may be LOG_END_UNKNOWN. Both fields are 0 if no entries were lost. */
     uint64_t lost_tail_term, lost_tail_index;
+    bool is_copy; /* The storage is a file copy, which may have forgotten entries and votes (copied_storage.c). */
 };
 
 struct driver;
@@ -276,7 +279,8 @@ struct driver_view {
     /* While a lost log tail keeps this server from leading, the index at which the log used to end, or last_index + 1
      * if that end is unknown. Otherwise 0. */
     uint64_t lost_index;
-    uint64_t elections; /* How often this server has turned from follower to candidate since it started. */
+    bool is_unchecked_copy; /* The log tail counts as lost because the storage is a copy (copied_storage.c). */
+    uint64_t elections;     /* How often this server has turned from follower to candidate since it started. */
     const struct membership *membership; /* The latest configuration, which may be uncommitted. */
     const struct membership *committed_membership;
 };

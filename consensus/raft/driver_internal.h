@@ -16,6 +16,7 @@ _Static_assert(RAFT_VERSION_MAJOR == 0 && RAFT_VERSION_MINOR == 22, "the driver 
 
 /* The leader resends an unacknowledged entry once its transmission has shown no progress for this long. */
 #define ENTRY_RESEND_MS 1000
+#define BOOTSTRAP_TERM 1 /* The term of a new cluster's first configuration, in which no lease is granted. */
 
 /* The payload size of a barrier, which is libraft's name for a no-op entry. */
 #define BARRIER_BYTES 8
@@ -88,6 +89,12 @@ struct driver_peer {
         uint64_t term, index;
         uint64_t end_ms;
     } grant_to;
+};
+
+enum copy_state {
+    COPY_NONE,
+    COPY_UNCHECKED,   /* What the storage has forgotten is unknown. */
+    COPY_CATCHING_UP, /* What it has forgotten is known, and is handled as a lost log tail. */
 };
 
 struct driver {
@@ -218,6 +225,15 @@ struct driver {
         bool granting; /* The step in progress must answer with a granted vote or pre-vote. */
         bool unsaved;  /* The step in progress must write the vote to disk. */
     } relaxed_vote;
+
+    /* ---- written only by copied_storage.c ---- */
+
+    struct {
+        enum copy_state state;
+        uint64_t unused_term; /* A term above that of every server that has asked for a vote or pre-vote. */
+        uint64_t leader_term; /* The highest term of any leader that has sent a message. */
+        uint64_t rounds;      /* How many of that leader's rounds of heartbeats have gone unanswered. */
+    } copy;
 
     /* ---- written only by step_down.c ---- */
 
@@ -362,6 +378,9 @@ bool driver_may_disrupt(const struct driver *d, uint64_t candidate);
  * votes.c). If so, the next step saves and sends that vote. Call driver_end_relaxed_vote after that step. */
 bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request);
 void driver_end_relaxed_vote(struct driver *d);
+/* Makes this server behave as if it had voted for the candidate in this term. The next step must be in that term, and
+ * saves the vote. */
+void driver_assume_vote(struct driver *d, uint64_t term, uint64_t candidate);
 /* Records the term and vote that are on disk at startup. */
 void driver_start_votes(struct driver *d, uint64_t term, uint64_t voted_for);
 /* Writes the current term and vote to disk. If libraft has not voted in this term, the vote is the one that the driver
@@ -383,6 +402,23 @@ void driver_note_log_end(struct driver *d, struct driver_peer *p, const struct w
 bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index);
 /* Returns whether this server must not lead, because its own log has lost its tail. */
 bool driver_lacks_log_tail(const struct driver *d);
+/* Returns whether every other voter has reported where its log ends. */
+bool driver_are_all_ends_known(const struct driver *d);
+/* Records that the log may once have reached this term and index. */
+void driver_note_lost_tail(struct driver *d, uint64_t term, uint64_t index);
+
+/* ---- copied_storage.c ---- */
+
+/* Call it once libraft has started. */
+void driver_start_copy_check(struct driver *d, bool is_copy);
+/* Learns from a peer's message what a copy may have forgotten. Call it before the message is dropped or handled. */
+void driver_check_copy(struct driver *d, uint64_t from, const struct wire_msg *m);
+/* Ends the check of a copy with what is known so far. */
+void driver_end_copy_check(struct driver *d);
+/* Returns the log index to report when this server rejects an AppendEntries. */
+uint64_t driver_reported_log_end(struct driver *d);
+/* Calls driver_io.adopt_copy if a copy has regained all that it may have forgotten. */
+void driver_adopt_copy(struct driver *d);
 
 /* ---- elections.c ---- */
 

@@ -34,7 +34,6 @@
  * commits time out, so a longer grant would only delay the failover. */
 #define ROUND_TRIP_MAX_MS LIMIT_RESPONSE_MS
 #define CLOCK_DRIFT_PERCENT 1
-#define BOOTSTRAP_TERM 1 /* The term of a new cluster's first configuration, in which no lease is granted. */
 
 bool wire_msg_is_lease(const struct wire_msg *m)
 {

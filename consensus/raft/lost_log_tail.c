@@ -62,7 +62,7 @@ static bool is_other_voter(const struct driver *d, uint64_t id)
     return id != d->options.self_id && driver_is_voter(d, id);
 }
 
-static bool are_all_ends_known(const struct driver *d)
+bool driver_are_all_ends_known(const struct driver *d)
 {
     for (unsigned i = 0; i < d->latest.count; i++)
         if (is_other_voter(d, d->latest.members[i].id) && !is_end_known(d, d->latest.members[i].id))
@@ -83,16 +83,29 @@ static bool is_behind_any(const struct driver *d, uint64_t term, uint64_t index)
 
 bool driver_trusts_log(const struct driver *d, uint64_t term, uint64_t index)
 {
+    if (d->copy.state == COPY_UNCHECKED)
+        return false;
     if (d->lost_tail_index == 0)
         return true;
     if (!log_is_behind(term, index, d->lost_tail_term, d->lost_tail_index))
         return true;
-    return are_all_ends_known(d) && !is_behind_any(d, term, index);
+    return driver_are_all_ends_known(d) && !is_behind_any(d, term, index);
 }
 
 bool driver_lacks_log_tail(const struct driver *d)
 {
-    return d->lost_tail_index != 0 && !driver_trusts_log(d, driver_term_of(d, d->log.last), d->log.last);
+    return !driver_trusts_log(d, driver_term_of(d, d->log.last), d->log.last);
+}
+
+void driver_note_lost_tail(struct driver *d, uint64_t term, uint64_t index)
+{
+    const uint64_t durable = d->raft.last_stored;
+    if (!log_is_behind(driver_term_of(d, durable), durable, term, index))
+        return;
+    if (d->lost_tail_index == 0 || log_is_behind(d->lost_tail_term, d->lost_tail_index, term, index)) {
+        d->lost_tail_term = term;
+        d->lost_tail_index = index;
+    }
 }
 
 void driver_note_durable(struct driver *d, uint64_t term, uint64_t index)
@@ -105,7 +118,7 @@ bool driver_awaits_log_end_of(const struct driver *d, uint64_t peer_id)
 {
     if (!is_other_voter(d, peer_id) || !driver_lacks_log_tail(d))
         return false;
-    if (!are_all_ends_known(d))
+    if (!driver_are_all_ends_known(d))
         return !is_end_known(d, peer_id);
     const struct driver_peer *p = driver_find_peer(d, peer_id);
     return log_is_behind(driver_term_of(d, d->log.last), d->log.last, p->end_term, p->end_index);
@@ -116,5 +129,7 @@ int driver_accept_lost_tail(struct driver *d)
     if (!driver_lacks_log_tail(d))
         return OC_EUNKNOWN;
     d->lost_tail_index = 0;
+    driver_end_copy_check(d);
+    driver_leave(d);
     return 0;
 }

@@ -35,8 +35,10 @@ static bool is_ignored(const struct driver *d, uint64_t from, const struct wire_
         return !m->request_vote.pre_vote && d->relaxed_vote.term == m->term &&
                d->relaxed_vote.candidate != m->request_vote.candidate_id;
     case WIRE_APPEND:
-        return driver_is_unreadable(d, m);
+        return d->copy.state == COPY_UNCHECKED || driver_is_unreadable(d, m);
     case WIRE_INSTALL_SNAPSHOT:
+        if (d->copy.state == COPY_UNCHECKED)
+            return true;
         /* libraft answers a snapshot from an old term with success and uninitialized values. The sender would trust
          * that answer if it had since been re-elected. libraft also leaks a snapshot that arrives while another is
          * being installed. */
@@ -284,8 +286,12 @@ int driver_receive(struct driver *d, uint64_t now_ms, uint64_t from_id, struct w
     }
     if (is_step_down_notice(m) && m->term == raft_current_term(&d->raft))
         driver_note_leader_lost(d, from_id, ELECTION_STEP_DOWN);
-    if (is_ignored(d, from_id, m)) {
+    const bool was_unchecked = d->copy.state == COPY_UNCHECKED;
+    driver_check_copy(d, from_id, m);
+    if (d->failed || is_ignored(d, from_id, m)) {
         wire_msg_clear(m);
+        if (was_unchecked)
+            driver_leave(d); /* The check may have raised the term. */
         return 0;
     }
     driver_watch_election(d, m);

@@ -234,7 +234,7 @@ static void send_append_result(struct driver *d, uint64_t to, const struct raft_
     if (wire_msg_is_lease(&m))
         return;
     /* libraft leaves last_log_index unset when it rejects a message from an old term. */
-    m.append_result.last_log_index = r->rejected > 0 ? raft_last_index(&d->raft) : r->last_log_index;
+    m.append_result.last_log_index = r->rejected > 0 ? driver_reported_log_end(d) : r->last_log_index;
     m.append_result.features = r->features;
     m.append_result.capacity = r->capacity;
     if (d->covered_index > 0) {

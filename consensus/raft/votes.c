@@ -146,16 +146,20 @@ static bool grants_relaxed_vote(const struct driver *d, const struct wire_msg *m
     return raft_voted_for(&d->raft) == 0 || raft_voted_for(&d->raft) == m->request_vote.candidate_id;
 }
 
+void driver_assume_vote(struct driver *d, uint64_t term, uint64_t candidate)
+{
+    d->relaxed_vote.unsaved = true;
+    d->relaxed_vote.term = term;
+    d->relaxed_vote.candidate = candidate;
+}
+
 bool driver_begin_relaxed_vote(struct driver *d, const struct wire_msg *request)
 {
     if (!grants_relaxed_vote(d, request))
         return false;
     d->relaxed_vote.granting = true;
-    if (!request->request_vote.pre_vote) {
-        d->relaxed_vote.unsaved = true;
-        d->relaxed_vote.term = request->term;
-        d->relaxed_vote.candidate = request->request_vote.candidate_id;
-    }
+    if (!request->request_vote.pre_vote)
+        driver_assume_vote(d, request->term, request->request_vote.candidate_id);
     return true;
 }
 

@@ -37,8 +37,9 @@ void cost_find(const struct core *core, const struct rewind *rewind, const struc
     leader_view_build(core, &v);
     /* The number of lost entries is computed from the index at which the log used to end. That works only if this index
      * is above the log's current last index. It can be at or below that index if the lost entries were from a later
-     * term than the current last entry. */
-    const bool is_counted = view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
+     * term than the current last entry. Nothing shows how many entries a copy has lost. */
+    const bool is_counted =
+        !view.is_unchecked_copy && view.lost_index > view.last_index && view.lost_index - view.last_index < UINT32_MAX;
     const struct discard_input c = {.operation = (enum discard_operation)req->operation,
                                     .block_index = v.chain.block_index,
                                     .members = &v.members,

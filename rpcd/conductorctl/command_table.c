@@ -340,8 +340,8 @@ const struct command command_table[] = {
      .task = TASK_MAINTENANCE, .summary = "back up the Raft storage of a stopped node",
      .description = "Copies the node's storage directory DIR to the directory TO, and verifies the copy. Stop the "
                     "conductor first.",
-     .risks = "The cluster has one member fewer while the node is stopped. Never start a node from a plain copy of its "
-              "storage; use `restore`.",
+     .risks = "The cluster has one member fewer while the node is stopped. Never start a node from a disk snapshot "
+              "of its storage; use `restore`.",
      .examples = "sudo conductorctl backup /var/lib/op-conductor/seq-3 /srv/backup/seq-3",
      .manual = "everyday.md#backups"},
     {"restore", "FROM DIR", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_run_offline_tool,

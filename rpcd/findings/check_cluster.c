@@ -181,16 +181,23 @@ static void check_progress(struct doctor_report *r, const struct conductor_statu
  * may be what prevents an election. */
 static void check_log_tail(struct doctor_report *r, const struct conductor_status *s)
 {
+    const char *start_them = "start these nodes. If they and their disks are permanently lost, conductorctl "
+                             "accept-loss --dry-run shows the cost of continuing without them";
     char names[200] = "";
     if (s->lost_index == 0)
         return;
     FOR_EACH_MEMBER (m, s)
         if (m->is_awaited)
             phrase_list(names, sizeof names, ", ", m->id);
+    if (s->is_unchecked_copy) {
+        doctor_add(r, DOCTOR_ERROR, FINDING_LOST_LOG_TAIL, start_them,
+                   "this node's Raft storage is a file copy, which may lack entries and votes. It does not vote until "
+                   "the other voters have a leader, or until it reaches these nodes: %s",
+                   names);
+        return;
+    }
     doctor_add(r, s->has_leader ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_LOST_LOG_TAIL,
-               s->has_leader ? "wait: the leader replicates the missing entries again"
-                             : "start these nodes. If they and their disks are permanently lost, conductorctl "
-                               "accept-loss --dry-run shows the cost of continuing without them",
+               s->has_leader ? "wait: the leader replicates the missing entries again" : start_them,
                "this node has lost the tail of its Raft log, up to entry %" PRIu64
                ". It votes only for a candidate that has those entries until it reaches these nodes: %s",
                s->lost_index, names);

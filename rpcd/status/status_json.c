@@ -293,9 +293,10 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o,
              ",\"role\":\"%s\",\"term\":%" PRIu64 ",\"commit_index\":%" PRIu64 ",\"applied_index\":%" PRIu64
              ",\"last_index\":%" PRIu64 ",\"lost_index\":%" PRIu64
-             ",\"leader_ready\":%s,\"transferring\":%s,\"leader\":{\"id\":",
+             ",\"unchecked_copy\":%s,\"leader_ready\":%s,\"transferring\":%s,\"leader\":{\"id\":",
              is_fresh ? status_name_of(NAMES_OF_ROLE, p->state) : "unknown", p->term, p->commit_index, p->applied_index,
-             p->last_index, p->lost_tail_index, bool_text(p->leader_ready != 0), bool_text(p->transferring != 0));
+             p->last_index, p->lost_tail_index, bool_text(p->is_unchecked_copy != 0), bool_text(p->leader_ready != 0),
+             bool_text(p->transferring != 0));
     text_add_json(o, p->leader_id);
     text_put(o, ",\"addr\":");
     text_add_json(o, p->leader_addr);

@@ -187,7 +187,7 @@ struct conductor_status {
     } unknown_fork;
 
     /* The state of Raft and of the members. */
-    bool is_consensus_down, has_leader, is_leader, has_lease, is_transferring;
+    bool is_consensus_down, has_leader, is_leader, has_lease, is_transferring, is_unchecked_copy;
     enum reason_code non_member_reason; /* Why the node is not a member, or REASON_NONE. */
     const char *role_name, *leader_id, *leader_addr, *cluster_id, *non_member_text;
     uint64_t applied_index, last_index;

@@ -346,6 +346,7 @@ static void decode_raft(struct conductor_status *s, const cJSON *json)
     s->applied_index = number(s, json, "applied_index");
     s->last_index = number(s, json, "last_index");
     s->lost_index = number(s, json, "lost_index");
+    s->is_unchecked_copy = flag(s, json, "unchecked_copy");
     s->membership_version = number(s, json, "membership_version");
     s->level = number(s, json, "level");
     s->highest_level = number(s, json, "highest_level");

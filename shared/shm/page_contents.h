@@ -83,6 +83,7 @@ struct page_consensus {
     uint64_t last_index;
     /* The index that the log had reached before its tail was lost, or 0 if the log is complete. */
     uint64_t lost_tail_index;
+    uint64_t is_unchecked_copy; /* The tail counts as lost because the storage is a file copy. */
     uint64_t durable_index;
     uint64_t first_index;
     uint64_t snapshot_index;

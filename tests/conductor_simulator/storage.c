@@ -60,6 +60,11 @@ static void push(struct storage *s, struct disk_job job)
     sim_disk_push(&s->disk, now_ms, job);
 }
 
+void storage_adopt_copy(struct storage *s)
+{
+    s->disk.is_copy = false;
+}
+
 int storage_save_term_vote(struct storage *s, uint64_t term, uint64_t voted_for)
 {
     if (storage_write_ms(s) > 0)

@@ -99,8 +99,8 @@ static int on_check_snapshot(void *ctx, const struct snapshot *s)
 void member_start(struct member_world *w, const struct driver_options *options,
                   const struct driver_recovered *recovered)
 {
-    const struct driver_io io = {w,          on_save, on_append,  on_truncate, on_snapshot, on_send,          on_apply,
-                                 on_restore, on_take, on_changed, on_failed,   on_check,    on_check_snapshot};
+    const struct driver_io io = {w,          on_save, on_append,  on_truncate, on_snapshot, on_send,           on_apply,
+                                 on_restore, on_take, on_changed, on_failed,   on_check,    on_check_snapshot, NULL};
     w->term = recovered->term;
     w->vote = recovered->voted_for;
     if (driver_open(options, &io, &w->driver) != 0)

@@ -13,6 +13,10 @@ add_test(NAME unit.raft_sim COMMAND $<TARGET_FILE:raft_sim> --seeds 150 --from 1
 add_executable(lost_log_tail lost_log_tail.c)
 add_test(NAME unit.raft_sim_lost_tail COMMAND $<TARGET_FILE:lost_log_tail> 50)
 
+# Disks that are restored from older copies.
+add_executable(copied_storage copied_storage.c)
+add_test(NAME unit.raft_sim_copied_storage COMMAND $<TARGET_FILE:copied_storage> 12)
+
 # Faults that last: slow disks, long round trips, and a leader whose entries are lost.
 add_executable(lasting_faults lasting_faults.c)
 add_test(NAME unit.raft_sim_lasting_faults COMMAND $<TARGET_FILE:lasting_faults> 10)
@@ -21,7 +25,7 @@ add_test(NAME unit.raft_sim_lasting_faults COMMAND $<TARGET_FILE:lasting_faults>
 add_executable(lease_faults lease_faults.c)
 add_test(NAME unit.raft_sim_lease COMMAND $<TARGET_FILE:lease_faults> 10)
 
-foreach(name raft_sim lost_log_tail lasting_faults lease_faults)
+foreach(name raft_sim lost_log_tail copied_storage lasting_faults lease_faults)
   target_link_libraries(${name} PRIVATE raft_world)
   add_dependencies(simulators ${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -51,7 +51,9 @@ static void check_majority(struct sim *s, struct sim_node *leader, uint64_t inde
             continue;
         voters++;
         for (unsigned k = 0; k < s->node_count; k++) {
-            if (s->nodes[k].id == v.membership->members[i].id && sim_disk_has(&s->nodes[k].disk, index, term))
+            const struct sim_disk *disk = &s->nodes[k].disk;
+            /* The original of a copy may have acknowledged the entry. */
+            if (s->nodes[k].id == v.membership->members[i].id && (disk->is_copy || sim_disk_has(disk, index, term)))
                 have++;
         }
     }

@@ -173,7 +173,8 @@ void sim_disk_recover(struct sim_disk *d, struct driver_recovered *ret, struct e
                                      .entries = entries,
                                      .entry_count = count,
                                      .lost_tail_term = d->lost_term,
-                                     .lost_tail_index = d->lost_index};
+                                     .lost_tail_index = d->lost_index,
+                                     .is_copy = d->is_copy};
     *ret_entries = entries;
     d->of_snapshot = d->snapshot != NULL ? d->snapshot->membership : (struct membership){0};
     d->is_log_changed = true;

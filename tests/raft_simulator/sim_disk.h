@@ -35,6 +35,7 @@ struct sim_disk {
     struct disk_job *jobs, **jobs_end; /* not yet */
     uint64_t busy_until_ms;
     uint64_t lost_term, lost_index;
+    bool is_copy; /* It was restored from a copy, which the driver has not adopted yet. */
     /* What the log that it was given says about the members. */
     struct membership of_snapshot; /* of the newest one, own or installed */
     bool is_log_changed, is_installing;

@@ -125,6 +125,12 @@ static void on_failed(void *ctx, int rc, const char *why)
     sim_fail(n->sim, "node %" PRIu64 " stopped: %s (%d)", n->id, why, rc);
 }
 
+static void on_adopt_copy(void *ctx)
+{
+    struct sim_node *n = ctx;
+    n->disk.is_copy = false;
+}
+
 /* ---- life ---- */
 
 void sim_node_start(struct sim *s, struct sim_node *n)
@@ -153,7 +159,8 @@ void sim_node_start(struct sim *s, struct sim_node *n)
                            .changed = on_changed,
                            .failed = on_failed,
                            .check_command = on_check,
-                           .check_snapshot = on_check_snapshot};
+                           .check_snapshot = on_check_snapshot,
+                           .adopt_copy = on_adopt_copy};
     snprintf(options.self_address, sizeof options.self_address, "n%" PRIu64 "@host:%" PRIu64, n->id, n->id);
     if (s->verbose)
         printf("%7" PRIu64 " node %" PRIu64 " starts\n", s->now_ms, n->id);

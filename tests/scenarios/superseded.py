@@ -127,6 +127,7 @@ def a_survivor_without_a_quorum_still_supersedes(s):
         n.kill_tree()
     for n in lost:
         subprocess.run(["cp", "-a", "--sparse=always", n.raft_dir, n.dir / "before-the-halt"], check=True)
+        (n.dir / "before-the-halt" / n.name / "inodes").unlink()  # A recognized copy would wait for the survivor.
     s.start(survivor)
     boot_without_peers(s, lost)
     wait_superseded(lost)

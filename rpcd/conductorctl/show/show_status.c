@@ -121,7 +121,9 @@ static void print_conductor(FILE *out, const struct conductor_status *s)
     if (s->level > 0)
         fprintf(out, LABEL "%" PRIu64 " (this release supports %" PRIu64 ")\n", "feature level", s->level,
                 s->highest_level);
-    if (s->lost_index > 0)
+    if (s->is_unchecked_copy)
+        fprintf(out, LABEL "is a file copy, and may lack entries" SEE_DOCTOR "\n", "raft log");
+    else if (s->lost_index > 0)
         fprintf(out, LABEL "has lost its tail, up to entry %" PRIu64 SEE_DOCTOR "\n", "raft log", s->lost_index);
     fprintf(out, LABEL "%s%s%s%s\n", "active", yes_no(s->is_active), s->is_paused ? ", paused" : "",
             s->is_stopped ? ", stopped" : "", s->halt.kind != HALT_NONE ? ", halted" : "");

@@ -15,7 +15,7 @@ foreach(name move_head evidence_query)
 endforeach()
 
 foreach(name catch_up driver lost_log_tail lost_peer campaign_delay trust message_check vote lease step_down disk_latency
-             replica)
+             replica copied_storage)
   oc_add_unit_test(consensus_${name} SOURCES raft/${name}_test.c raft/driver_rig.c LIBS oc_consensus_core)
 endforeach()
 oc_add_unit_test(consensus_libraft_workarounds SOURCES raft/libraft_workarounds_test.c
@@ -29,6 +29,7 @@ oc_add_unit_test(consensus_storage SOURCES disk/storage_test.c disk/storage_supp
 oc_add_unit_test(consensus_batch SOURCES disk/batch_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_damage SOURCES disk/damage_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_log_tail SOURCES disk/lost_log_tail_test.c disk/storage_support.c LIBS oc_consensus_core)
+oc_add_unit_test(consensus_inode_file SOURCES disk/inode_file_test.c disk/storage_support.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_power_cut SOURCES disk/power_cut_test.c disk/power_cut.c disk/storage_support.c
                  LIBS oc_consensus_core)
 oc_add_unit_test(consensus_retention SOURCES disk/retention_test.c disk/storage_support.c state/make_record.c

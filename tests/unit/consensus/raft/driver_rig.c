@@ -124,8 +124,14 @@ struct entry *change_entry(uint64_t term, unsigned count)
     return e;
 }
 
+static void on_adopt_copy(void *ctx)
+{
+    struct world *w = ctx;
+    w->is_copy = false;
+}
+
 /* Starts with entry 1: `count` voters; 0: nothing yet. */
-struct world *start(unsigned count, uint64_t lost_tail_index)
+static struct world *start_from(unsigned count, uint64_t lost_tail_index, bool is_copy)
 {
     struct world *w = calloc(1, sizeof *w);
     struct driver_options options = {.self_id = SELF,
@@ -136,20 +142,32 @@ struct world *start(unsigned count, uint64_t lost_tail_index)
                                      .trailing_entries = 4,
                                      .trailing_bytes = 1 << 20,
                                      .random_seed = 3};
-    struct driver_io io = {w,         on_save,  on_append,        on_truncate,      on_snapshot,
-                           on_send,   on_apply, on_restore,       on_take_snapshot, on_changed,
-                           on_failed, on_check, on_check_snapshot};
+    struct driver_io io = {w,         on_save,  on_append,         on_truncate,      on_snapshot,
+                           on_send,   on_apply, on_restore,        on_take_snapshot, on_changed,
+                           on_failed, on_check, on_check_snapshot, on_adopt_copy};
     struct entry *first = count > 0 ? change_entry(1, count) : NULL;
     struct driver_recovered r = {.term = count > 0 ? 1 : 0,
                                  .first_index = 1,
                                  .entries = &first,
                                  .entry_count = count > 0 ? 1 : 0,
                                  .lost_tail_term = 1,
-                                 .lost_tail_index = lost_tail_index};
+                                 .lost_tail_index = lost_tail_index,
+                                 .is_copy = is_copy};
+    w->is_copy = is_copy;
     w->now = 1000;
     assert_int_equal(driver_open(&options, &io, &w->driver), 0);
     assert_int_equal(driver_start(w->driver, w->now, &r), 0);
     return w;
+}
+
+struct world *start(unsigned count, uint64_t lost_tail_index)
+{
+    return start_from(count, lost_tail_index, false);
+}
+
+struct world *start_copy(unsigned count)
+{
+    return start_from(count, 0, true);
 }
 
 void end(struct world *w)

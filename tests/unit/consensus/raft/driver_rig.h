@@ -18,6 +18,7 @@ struct world {
     uint64_t applied;
     uint64_t published_lease_ms; /* at the last `changed`; on_send requires 0 for a release */
     unsigned failures, saves;
+    bool is_copy;   /* The storage is a copy that the driver has not adopted. */
     int save_error; /* The result of the next writes of the term and vote. */
     int refusal;    /* what its state machine says of what others send */
     /* the latest messages sent, newest last */
@@ -34,6 +35,7 @@ struct world {
 struct membership members(unsigned count);
 struct entry *change_entry(uint64_t term, unsigned count);
 struct world *start(unsigned count, uint64_t lost_tail_index);
+struct world *start_copy(unsigned count);
 void end(struct world *w);
 void settle(struct world *w);
 void advance(struct world *w, uint64_t ms);

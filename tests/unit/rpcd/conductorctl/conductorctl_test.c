@@ -217,6 +217,8 @@ static void doctor_finds(void **state)
          "{\"id\":\"b\",\"suffrage\":0,\"awaited\":true},{\"id\":\"c\",\"suffrage\":0,\"awaited\":true}]}",
          "lost-end", DOCTOR_ERROR,
          "up to entry 77. It votes only for a candidate that has those entries until it reaches these nodes: b, c"},
+        {"{\"node\":\"a\",\"leader\":{\"id\":\"\"},\"lost_index\":77,\"unchecked_copy\":true" THREE "}", "lost-end",
+         DOCTOR_ERROR, "storage is a file copy"},
         {"{\"node\":\"b\",\"health_reason\":\"ok\",\"role\":\"follower\",\"sequencer_active\":true" THREE "}",
          "two-sequencers", DOCTOR_ERROR, "is not the leader"},
         {"{" WELL ",\"unsafe_head\":{\"number\":64}" THREE "}", "uncommitted", DOCTOR_ERROR,
