@@ -4,7 +4,7 @@
 ID='' CONSENSUS_ADDR='' CONSENSUS_PORT='' RPC_PORT='' NODE_RPC='' EXECUTION_RPC='' NODE_COMMAND='' MIN_PEER_COUNT=''
 MEMBERS='' KEYS='' L1_RPC='' NODE_ENV_FILE=''
 INVITED='' TLS_CA='' TLS_CERT='' TLS_KEY='' RPC_SECRET='' SHA256='' # from an invitation
-mode='' join='' deb='' rpm='' yes=0 upgrade=0 keep=0 may_restart=1 wait_s=60 plan='' is_brief=0 settings='' node_variables=''
+mode='' join='' deb='' rpm='' yes=0 force=0 upgrade=0 keep=0 may_restart=1 wait_s=60 plan='' is_brief=0 settings='' node_variables=''
 NEWLINE='
 '
 
@@ -108,13 +108,22 @@ add_node_variable() { # add_node_variable NAME VALUE
     esac
     node_variables=$node_variables$1=$2$NEWLINE
 }
+has_public_mode() { case $(stat -Lc %A "$1" 2> /dev/null) in -??????r??) ;; *) false ;; esac; }
+# For a secret file that no other program depends on.
+tighten() {
+    has_public_mode "$1" || return 0
+    run chmod o-rwx "$1" 2> /dev/null || die "every user can read the secrets in $1, and its mode cannot be changed: use a private copy"
+    [ "$dry" -eq 1 ] || say "every user could read the secrets in $1, so its mode is now $(stat -Lc %a "$1")"
+}
+# Whether a file has a key, or a URL with a password or an API key. It agrees with deploying/secret_files.py.
+has_secrets() {
+    [ -f "$1" ] && grep -aqiE '^[^#]*((sequencer[._]key|priv[._]raw|[._]header|secret[._-]encoded|tls_key|rpc_secret)[ =]+[^ ]|://[^/ ]*:[^/ ]*@|://[^ ]*[/=][[:alnum:]_-]{20})' "$1"
+}
 read_node_env_file() {
     if [ ! -r "$NODE_ENV_FILE" ] || [ -d "$NODE_ENV_FILE" ]; then
         refuse_value "$NODE_ENV_FILE" "--node-env-file $(shown "$NODE_ENV_FILE") cannot be read"
     fi
-    case $(stat -Lc %A "$NODE_ENV_FILE") in
-        -??????r??) say "warning: every user can read the secrets in $NODE_ENV_FILE: run chmod 600 $NODE_ENV_FILE" ;;
-    esac
+    tighten "$NODE_ENV_FILE"
     (umask 077 && logical_lines --node-env-file < "$NODE_ENV_FILE" > "$work/variables")
     while read -r number line; do
         split_entry "${line#export[[:blank:]]}"
@@ -192,6 +201,7 @@ check_options_agree() {
     agree node-command "$NODE_COMMAND" node.command
     agree l1-rpc "$L1_RPC" l1.rpc
     agree min-peer-count "$MIN_PEER_COUNT" healthcheck.min-peer-count
+    [ $force -eq 0 ] || [ "$mode" = uninstall ] || die "--force needs --uninstall"
     [ $may_restart -eq 1 ] || [ "$upgrade$deb$rpm" = 0 ] || die "--no-restart cannot be combined with --upgrade, --deb or --rpm"
 }
 read_arguments() {
@@ -225,6 +235,7 @@ read_arguments() {
             --plan) need "$@"; plan=$2; shift ;;
             --brief) is_brief=1 ;;
             --yes) yes=1 ;;
+            --force) force=1 ;;
             -*=*) die "unknown option '${1%%=*}=...'. A value follows its option after a space (see --help)" ;;
             -*) die "unknown option '${1%%[[:space:]]*}' (see --help)" ;;
             *) refuse_value "$1" "a word belongs to no option. Put a value that has spaces into quotes (see --help)" ;;
@@ -232,8 +243,12 @@ read_arguments() {
         shift
     done
     check_options_agree
+    case "$NODE_COMMAND $settings" in *-p2p.sequencer.key[\ =]*|*-p2p.priv.raw[\ =]*)
+        die "every user can read a key on this command line, and sudo logs it. Replace that key, and put it in the file of --node-env-file, in a line like OP_NODE_P2P_SEQUENCER_KEY=KEY" ;;
+    esac
     if [ -n "$answers" ]; then
         if [ ! -r "$answers" ] || [ -d "$answers" ]; then refuse_value "$answers" "--answers $answers cannot be read"; fi
+        ! has_secrets "$answers" || tighten "$answers"
         read_answers < "$answers"
     fi
     [ -z "$NODE_ENV_FILE" ] || read_node_env_file
@@ -245,6 +260,7 @@ read_arguments() {
         # What is left to ask, the terminal answers.
         if (: < /dev/tty) 2> /dev/null; then exec < /dev/tty; fi
     elif [ -f "$join" ]; then
+        tighten "$join"
         read_invitation < "$join"
     fi
     case $wait_s in ''|0?*|*[!0-9]*) die "--wait $wait_s is not a number of seconds" ;; esac

@@ -36,7 +36,6 @@ draft_settings() {
     [ -z "$NODE_COMMAND" ] || set_option NODE_COMMAND "$NODE_COMMAND"
     [ -z "$L1_RPC" ] || set_option L1_RPC "$L1_RPC"
     [ "$mode" != bootstrap ] || set_option RAFT_BOOTSTRAP true
-    case $CONSENSUS_ADDR in *:*) set_default RPC_ADDR :: ;; esac
     ! becomes_replica || forget_sequencer_settings
     if [ -n "$MEMBERS" ]; then
         is_replica || set_option RAFT_INITIAL_MEMBERS "$MEMBERS"
@@ -49,6 +48,17 @@ draft_settings() {
         set_option "$(env_name "${line%%=*}")" "${line#*=}"
     done
     if is_given raft.witness && is_true "$(wanted raft.witness)"; then delete_node_variables 'P2P_SEQUENCER_KEY$'; fi
+    is_given rpc.addr || draft_rpc_address
+}
+# The conductor takes an address as the operator's consent to callers without a token. So the installer's own choice
+# of one for IPv6 comes and goes with the tokens.
+draft_rpc_address() {
+    case $CONSENSUS_ADDR in *:*) ;; *) return 0 ;; esac
+    if [ -n "$(read_entry "$draft_env" RPC_JWT_SECRET)" ]; then
+        set_default RPC_ADDR ::
+    elif [ -n "$(configured RPC_JWT_SECRET)" ] && [ "$(configured RPC_ADDR)" = :: ]; then
+        delete_entry "$draft_env" RPC_ADDR
+    fi
 }
 delete_node_variables() { # delete_node_variables REGEX, which matches what follows the client's prefix
     for name in $(with_entry "$draft_env" '' 'for (key in values) if (key ~ /_NODE_('"$1"')/) print key'); do
@@ -68,6 +78,7 @@ forget_sequencer_settings() {
 
 check_draft() {
     check_key_places
+    check_secret_files
     if [ -z "$tools" ] || ! can_check "$tools"; then
         say "the settings are not checked in advance: no program here has --check"
         return
@@ -86,6 +97,7 @@ check_draft() {
     said=$({ cd $state_dir 2> /dev/null || cd /; } && env -i "$@" "$tools/op-conductor" --check --config "$draft/checked.env" 2>&1) && is_valid=1
     # Its warnings count, too. The installer has its own words about L1.
     printf '%s\n' "$said" | sed -e '/ are valid\.$/d' -e '/cannot ask L1/d' -e "s|$draft/checked.env|$env_file|g" -e "s|$draft|$etc|g" >&2
+    case $is_valid$said in 0*--rpc.addr*) say "to give the conductor a flag, use --set FLAG=VALUE here, or the line SET=FLAG=VALUE in cluster.ini" ;; esac
     [ $is_valid -eq 1 ] || die "op-conductor would not start with these settings. Nothing was changed"
 }
 

@@ -19,6 +19,7 @@ check_keys() {
         return
     fi
     for file in ca.crt jwt.hex; do [ -r "$KEYS/$file" ] || die "--keys $KEYS has no $file: copy it from the machine that made the keys"; done
+    for file in "$KEYS"/*.key "$KEYS"/*.hex; do tighten "$file"; done
     has_own_certificate || [ -r "$KEYS/ca.key" ] ||
         die "--keys $KEYS has neither $ID.crt with $ID.key, nor ca.key. Where ca.key is, run: conductorctl pki issue $ID DIR"
 }
@@ -127,8 +128,38 @@ check_key_places() {
         esac
     done
 }
+is_public() {
+    has_public_mode "$1" && folder=$(readlink -f "$1") || return
+    while folder=${folder%/*} && [ -n "$folder" ]; do
+        case $(stat -c %A "$folder") in *[xt]) ;; *) return 1 ;; esac
+    done
+}
+list_secret_files() {
+    for name in RPC_JWT_SECRET ENGINE_JWT_SECRET CONSENSUS_TLS_KEY RPC_TLS_KEY; do read_entry "$draft_env" $name; done
+    [ -n "$(read_entry "$draft_env" NODE_COMMAND)" ] || return 0
+    for name in L2_ENGINE_AUTH P2P_PRIV_PATH SIGNER_TLS_KEY; do read_entry "$draft_env" OP_NODE_$name; done
+    read_entry "$draft_env" NODE_COMMAND |
+        grep -oE -- "-(l2\.jwt-secret|p2p\.priv\.path|p2p\.sequencer\.key\.path|signer\.tls\.key)[= ]+[\"']?/[^ \"']+" | sed 's|^[^/]*||'
+}
+# Another program, such as the execution client, may depend on the mode of these files, so the operator must change it.
+# own_keys tightens the installer's own files.
+check_secret_files() {
+    list_secret_files > "$work/secret-files"
+    while read -r file; do
+        case $file in "$etc/jwt.hex"|"$etc/tls/$ID.key"|[!/]*|'') continue ;; esac
+        ! is_public "$file" ||
+            die "every user can read the secret in $file. Give the programs that need it access as its owner or group, and run: chmod o-rwx $file. Nothing was changed"
+    done < "$work/secret-files"
+}
 can_service_read() { setpriv --reuid $SUPERVISOR --regid op-conductor --init-groups test -r "$1"; }
 own_keys() {
+    # The supervisor may have read these only as one of all users.
+    for file in "$env_file" "$etc/jwt.hex" "$etc/tls/$ID.key"; do
+        has_public_mode "$file" || continue
+        ! getent passwd $SUPERVISOR > /dev/null || run chown $SUPERVISOR "$file"
+        tighten "$file"
+    done
+    tighten "$etc/tls/ca.key"
     [ $dry -eq 0 ] && getent passwd $SUPERVISOR > /dev/null || return 0
     for file in $drafted jwt.hex; do # the secret may have been copied here
         case $file in op-conductor.env|tls/ca.key) continue ;; esac

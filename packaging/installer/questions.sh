@@ -96,6 +96,10 @@ ask_questions() {
     ask CONSENSUS_ADDR CONSENSUS_ADDR "Address at which the other conductors reach this machine" "$(first_address)"
     ask CONSENSUS_PORT CONSENSUS_PORT "Port for connections between conductors" 50050
     ask RPC_PORT RPC_PORT "Port of the conductor's JSON-RPC" 8547
+    if [ "$mode" = join ] && [ -z "$INVITED$(wanted rpc.jwt-secret)$(wanted rpc.addr)" ] && may_ask; then
+        prompt "Address of the conductor's JSON-RPC. It has no tokens, so whoever reaches it can stop the chain"
+        [ -z "$value" ] || add_setting "rpc.addr=$value"
+    fi
     [ -n "$NODE_COMMAND" ] || NODE_COMMAND=$(wanted node.command)
     if [ -z "$NODE_COMMAND" ] && [ -z "$(configured NODE_RPC)$NODE_RPC" ] && may_ask; then
         prompt 'Command line of op-node, if op-conductor is to run it (leave empty if it runs on its own)'
@@ -127,7 +131,7 @@ check_replica() {
         die "a replica is not an initial member: leave it out of the others' --members, and list only $ID=$entry here"
     becomes_replica && [ $is_new -eq 0 ] || return 0
     look
-    case $(count_voters) in
+    case $(find_part) in
         voter*|leader*) die "$ID is a voter, which a replica must not be: first run sudo conductorctl demote $ID" ;;
     esac
 }
@@ -153,9 +157,6 @@ check_answers() {
     if [ -z "$NODE_COMMAND" ] && printf '%s' "$node_variables" | grep -q '=.'; then
         die "op-node's variables need a managed op-node: give --node-command (NODE_COMMAND), or leave them out"
     fi
-    case $NODE_COMMAND in
-        *-p2p.sequencer.key[\ =]*) say "warning: every user can read --p2p.sequencer.key on op-node's command line. Remove it, and put OP_NODE_P2P_SEQUENCER_KEY in the file of --node-env-file (NODE_ENV_FILE)" ;;
-    esac
     warn_of_path --join "${join##*@}" # A member does not use the address, so even a wrong one is no error here.
     join=${join%/}
     case $join in

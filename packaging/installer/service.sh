@@ -7,7 +7,9 @@ grade_before=0
 NEEDS_RESTART=75
 CERTIFICATE_RELOAD_S=5 # The conductor has tried changed certificate files after this time.
 
-ctl() { OP_CONDUCTOR_RPC_JWT_SECRET=$(configured RPC_JWT_SECRET) CONDUCTORCTL_RPC='' /usr/bin/conductorctl "$@"; }
+# The URL may contain a token, and every user can read a command line.
+ctl_at() { (url=$1 && shift && OP_CONDUCTOR_RPC_JWT_SECRET=$(configured RPC_JWT_SECRET) CONDUCTORCTL_RPC=$url /usr/bin/conductorctl "$@"); }
+ctl() { ctl_at '' "$@"; }
 text_of() { printf '%s\n' "$status" | sed -n 's/^[[:space:]]*"'"$1"'":[[:space:]]*"\{0,1\}\([^",]*\).*/\1/p' | head -n 1; }
 is_active() { systemctl is-active --quiet op-conductor; }
 main_pid() { systemctl show -p MainPID op-conductor | cut -d= -f2; }
@@ -159,11 +161,11 @@ start_service() {
 }
 
 # conductor_leader would not do, because it is false while the Go op-conductor is in charge.
-leads_at() { ctl --rpc "$1" call conductor_status '[]' 2> /dev/null | tr -d ' \t\n' | grep -qF '"leader_ready":true'; }
+leads_at() { ctl_at "$1" call conductor_status '[]' 2> /dev/null | tr -d ' \t\n' | grep -qF '"leader_ready":true'; }
 # The leader's RPC: the member itself if it leads, else the host that it names, on the same port.
 leader_rpc() {
     if leads_at "$1"; then printf '%s' "$1"; return; fi
-    address=$(ctl --rpc "$1" leader 2> /dev/null | sed -n 's/^[^ ]* //p')
+    address=$(ctl_at "$1" leader 2> /dev/null | sed -n 's/^[^ ]* //p')
     [ -n "$address" ] && [ "$address" != - ] || return 1
     url=http://${address%:*}:${1##*:}
     leads_at "$url" && printf '%s' "$url"
@@ -184,7 +186,7 @@ has_seat() {
 }
 # An older leader would take a replica for a standby, and might promote it.
 check_voters_know_replicas() { # check_voters_know_replicas URL of the leader
-    old=$(with_members "$(ctl --rpc "$1" status --json 2> /dev/null)" 'END {
+    old=$(with_members "$(ctl_at "$1" status --json 2> /dev/null)" 'END {
         of[own["node"], "version"] = own["version"]
         for (name in names) if (of[name, "suffrage"] == "0" && of[name, "version"] ~ /^v0\.[1-4]\./) printf " %s", name }')
     [ -z "$old" ] || die "$ID runs, but has not joined: a replica needs 0.5.0 or later on every voter. Upgrade$old, and run this again"
@@ -193,18 +195,18 @@ join_cluster() {
     shown=$(printf '%s' "$join" | sed 's|//.*@|//|')
     role=voter
     ! is_replica || role=nonvoter
-    if [ $dry -eq 1 ]; then run conductorctl --rpc "$shown" "add-$role" "$ID" "$(own_address)"; return; fi
+    if [ $dry -eq 1 ]; then run conductorctl_at "$shown" "add-$role" "$ID" "$(own_address)"; return; fi
     # An invitation also renews a certificate. That must neither promote a standby nor depend on the leader's RPC port.
     if has_seat '' && [ -n "$(text_of id)" ]; then say "$ID is a member already"; return; fi
     ! has_seat 1 || role=nonvoter
     say "$ID joins the cluster and catches up"
     until leader=$(leader_rpc "$join") && [ -n "$leader" ] && { ! is_replica || check_voters_know_replicas "$leader"; } &&
-        message=$(ctl --rpc "$leader" "add-$role" "$ID" "$(own_address)" 2>&1); do
+        message=$(ctl_at "$leader" "add-$role" "$ID" "$(own_address)" 2>&1); do
         time_left || give_up "$shown: ${message:-no leader was found there. Is this the RPC of a member, is its port open, and does the cluster need an invitation (see --help)?}"
         sleep 0.5
     done
     ! is_replica || role=replica
-    say "$ID is now a $role; the leader is $(ctl --rpc "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
+    say "$ID is now a $role; the leader is $(ctl_at "$leader" leader 2> /dev/null | sed -n 's/ .*//p')"
 }
 
 is_listed() { [ "$mode" = members ] || [ -n "$(configured RAFT_INITIAL_MEMBERS)" ]; }
@@ -292,7 +294,7 @@ name_next_steps() {
         [ ! -e "$etc/tls/ca.key" ] || first=$(own_host | tr -d '[]')
         say "    ssh ${first:-FIRST-NODE} sudo conductorctl invite \$(hostname) | sudo $0 --join -$with_package"
     else
-        say "    sudo $0 --join $(own_host):$RPC_PORT$with_package"
+        say "    sudo $0 --join $(own_host):$RPC_PORT$with_package$([ -n "$(configured RPC_JWT_SECRET)" ] || echo ' --set rpc.addr=ITS-ADDRESS')"
     fi
     [ "$mode" != bootstrap ] || [ ! -e "$etc/tls/ca.key" ] ||
         say "keep a copy of $etc/tls/ca.key in a safe place: without it, no node can join later"

@@ -16,7 +16,7 @@ configured() { :; }
 has_seat() { false; }
 own_address() { echo r:50050; }
 leader_rpc() { echo "$1"; }
-ctl() { case $3 in status) printf '%s\\n' "$reply" ;; add-*) echo "$3" >&3 ;; esac; }
+ctl_at() { case $2 in status) printf '%s\\n' "$reply" ;; add-*) echo "$2" >&3 ;; esac; }
 reply=$1 ID=r join=http://a:8547 settings=raft.replica=true
 join_cluster 3>&1
 """

@@ -41,8 +41,12 @@ def refused(words, *flags):
     before = files()
     for dry in ([], ["--dry-run"]):
         said = install(*dry, *flags, code=1)
-        assert words in said and "would " not in said.replace("would not", ""), said
+        assert words in said and "\nwould " not in f"\n{said}", said
     assert files() == before, f"{flags} was refused, but changed something"
+
+
+def mode(path):
+    return path.stat().st_mode & 0o777
 
 
 def pretend_installed(bin_dir):
@@ -100,7 +104,9 @@ def log_format():
 def mistakes():
     refused("line ", "--set", "metrics.enabled=yes")
     refused("no-such-op-node", "--node-command", "no-such-op-node --x")
-    refused("node.command", "--node-command", f'true --p2p.sequencer.key={KEY} "--l1')
+    refused("node.command", "--node-command", f'true --key={KEY} "--l1')
+    refused("can read a key on this command line", "--node-command", f"true --p2p.sequencer.key={KEY}")
+    refused("can read a key on this command line", "--set", f"node.command=true --p2p.priv.raw {KEY}")
     refused("must begin with the program", "--node-command", f"OP_NODE_P2P_SEQUENCER_KEY={KEY} true")
     refused("rpc.jwt-secret", "--set", f"rpc.jwt-secret={KEY}")
     refused("no option node.cmd", "--set", f"node.cmd=true --key={KEY}")
@@ -158,9 +164,11 @@ def node_variables(file):
     refused("cannot be read", "--node-env-file", KEY)
     file.write_text(f"export OP_NODE_P2P_SEQUENCER_KEY={KEY} # vault\r\nOP_NODE_X='a #b'")
     refused("need a managed op-node", "--node-env-file", file, "--set", "node.command=")
+    file.chmod(0o644)
     said = install("--dry-run", "--node-env-file", file)
-    assert "OP_NODE_X=(hidden)" in said and "chmod 600" in said, said
+    assert "OP_NODE_X=(hidden)" in said and f"would run: chmod o-rwx {file}" in said and mode(file) == 0o644, said
     install("--node-env-file", file)
+    assert mode(file) == 0o640
     assert FILE.read_text().endswith(f'\nOP_NODE_P2P_SEQUENCER_KEY={KEY}\nOP_NODE_X="a #b"\n')
     file.write_text("OP_NODE_P2P_SEQUENCER_KEY=")
     install("--answers", file)
@@ -182,12 +190,46 @@ def replica(file):
     refused("cannot start a cluster", *role, "--bootstrap")
     refused("not an initial member", *role, "--members", "a=127.0.0.1:50050,b=127.0.0.2:50050")
     refused("a replica never sequences", *role, "--node-env-file", file)
-    refused("must not be able to sign", *role, "--node-command", f"true --p2p.sequencer.key={KEY}")
+    file.write_text(f"NODE_COMMAND=true --p2p.sequencer.key={KEY}")
+    refused("must not be able to sign", *role, "--answers", file)
     assert "add-nonvoter a 127.0.0.1:50050" in install("--dry-run", *role, "--join", "127.0.0.1")
     install(*role)
     assert KEY not in FILE.read_text() and "\nOP_NODE_X=" in FILE.read_text()
     install("--members", "a=127.0.0.1:50051")
     assert "_ADVERTISED=127.0.0.1:50051\n" in FILE.read_text() and "_RAFT_INITIAL_MEMBERS=a" not in FILE.read_text()
+    FILE.write_text(before)
+
+
+def secret_files(scratch):
+    before, own_key, answers = FILE.read_text(), ETC / "tls/a.key", scratch / "public-answers"
+    for path in (FILE, SECRET, own_key):
+        path.chmod(0o644)
+    for text, wanted in (("RPC_PORT=8547", 0o644), (f"L1_RPC=https://127.0.0.1/v2/{KEY}", 0o640)):
+        answers.write_text(text)
+        install("--answers", answers)
+        assert mode(answers) == wanted and not any(mode(path) & 0o007 for path in (FILE, SECRET, own_key))
+    shared = pathlib.Path("/var/lib/client/engine.hex")
+    shared.parent.mkdir()
+    shared.write_text(KEY)
+    for flags in (("--set", "engine.rpc=http://127.0.0.1:1", "--set", f"engine.jwt-secret={shared}"),
+                  ("--set", f"rpc.jwt-secret={shared}"), ("--node-command", f"true --l2.jwt-secret {shared}")):
+        refused(f"every user can read the secret in {shared}", *flags)
+        shared.parent.chmod(0o750)
+        install("--dry-run", *flags)
+        shared.parent.chmod(0o755)
+    FILE.write_text(before)
+
+
+def without_tokens():
+    """The installer never chooses an address for callers without a token."""
+    before, off = FILE.read_text(), ("--set", "rpc.jwt-secret=")
+    refused("--set FLAG=VALUE", *off)
+    refused("--rpc.addr", *off, "--consensus-addr", "::1")
+    install("--consensus-addr", "::1")
+    assert "\nOP_CONDUCTOR_RPC_ADDR=::\n" in FILE.read_text()
+    refused("--rpc.addr", *off)
+    install(*off, "--set", "rpc.addr=::")
+    assert "would set" not in install("--dry-run")
     FILE.write_text(before)
 
 
@@ -217,5 +259,7 @@ def test_settings(bin_dir, tmp_path):
     forms(tmp_path)
     node_variables(tmp_path / "op-node.env")
     replica(tmp_path / "op-node.env")
+    secret_files(tmp_path)
+    without_tokens()
     appended_secrets()
     assert "add-voter a 127.0.0.1:50050" in install("--dry-run", "--join", "127.0.0.1"), "not the advertised address"

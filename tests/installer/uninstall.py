@@ -1,11 +1,13 @@
-"""The installer warns before it uninstalls a voter, and asks on a terminal.
+"""The installer refuses to uninstall a voter that the cluster needs.
 
-Shell functions stand in for conductorctl and for the removal. tests/vm/run uninstalls real members.
+Shell functions stand in for conductorctl and for the removal. deploy_entry_point.py asks a real cluster.
 """
 import json
 import os
 import pathlib
 import subprocess
+
+import pytest
 
 PARTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/installer"
 UNINSTALL = """
@@ -14,21 +16,22 @@ for part in answers questions programs service; do . "$parts/$part.sh"; done
 say() { echo "$*"; }
 die() { echo "$*"; exit 1; }
 configured() { case $1 in RAFT_SERVER_ID) echo a ;; NODE_COMMAND) echo op-node ;; esac; }
-ctl() { [ -n "$reply" ] && printf '%s\\n' "$reply"; }
+has_systemd() { true; }
+is_active() { [ $is_running -eq 1 ]; }
+ctl() {
+    if [ "$1" = status ]; then [ -n "$reply" ] && printf '%s\\n' "$reply"; return; fi
+    echo "CALL $*" >&3
+    [ "$1" != drain ] || [ $may_drain -eq 1 ] || { echo "c is unreachable"; false; }
+}
 run_quietly() { echo REMOVING; }
-reply=$1 yes=$2 dry=$3 before=1 owner=script
-uninstall
+reply=$1 before=1 owner=script is_running=1 may_drain=1 dry=0
+eval "$2"
+uninstall 3>&1 2>&1
 """
-PHRASES = VOTER, NO_QUORUM, NO_SEQUENCER, TRANSFER, REPAIR, LAST, UNKNOWN = (
-    "is still a voter", "LOSES ITS QUORUM", "NO OTHER VOTER IS READY", "conductorctl transfer", "repair or remove",
-    "the only voter", "may still be a voter")
 
 
-def member(name, record=(), **fields):
-    """Has only the fields that every release reports, unless it is given more."""
-    if record is not None:
-        record = {"age_ms": 5, "ready_reason": "ready", "sequencing": False, **dict(record)}
-    return {"id": name, "suffrage": 0, "contact_age_ms": 5, **fields, "record": record}
+def member(name, **fields):
+    return {"id": name, "suffrage": 0, **fields, "record": {"ready_reason": "ready"}}
 
 
 def status(*servers, **fields):
@@ -37,41 +40,14 @@ def status(*servers, **fields):
     return json.dumps(whole, indent="\t", separators=(",", ":\t"))
 
 
-A, B, C = member("a", contact_age_ms=None), member("b"), member("c")
-BROKEN = (member("c", contact_age_ms=9000), member("c", None, contact_age_ms=None), member("c", connected=False),
-          member("c", {"ready_reason": "disk_hangs"}), member("c", {"ready_reason": "paused", "disk_ms": 10000}),
-          member("c", {"ready_reason": "paused"}, log_lag_ms=10001))
-WITNESS = member("b", {"ready_reason": "witness"})
-ROWS = (
-    (status(A, B, C), {VOTER}),
-    (status(A, B, C, role="leader"), {VOTER}),
-    (status(A, B, member("c", {"disk_ms": None, "chain": {"id": 10}})), {VOTER}),
-    (status(A, B, member("c", {"disk_ms": 9999})), {VOTER}),
-    *((status(A, broken, B), {VOTER, NO_QUORUM, REPAIR}) for broken in BROKEN),
-    (status(A, B, BROKEN[0], member("d")), {VOTER, NO_QUORUM}),
-    (status(A, B, BROKEN[0], member("d"), member("e")), {VOTER}),
-    (status(A, B, member("c", suffrage=1)), {VOTER, NO_QUORUM}),
-    (status(A, B, role="leader"), {VOTER, NO_QUORUM, TRANSFER}),
-    (status(A, WITNESS, member("c", {"ready_reason": "node_down"})), {VOTER, NO_SEQUENCER}),
-    (status(A, WITNESS, member("c", {"age_ms": 9000})), {VOTER, NO_SEQUENCER}),
-    (status(A, WITNESS, member("c", {"ready_reason": "paused", "sequencing": True})), {VOTER}),
-    (status(A, role="leader"), {LAST}),
-    ("", {UNKNOWN}),
-    ("no JSON", {UNKNOWN}),
-    (status(role="unknown"), {UNKNOWN}),
-    (status(member("a", suffrage=1), B), set()),
-    (status(B, C), set()),
-    (status(), set()),
-    # A removed node may never receive the entry that removes it.
-    (status(A, B, ready_reason="paused", outside_reason="removed"), set()),
-    (status(A, B, ready_reason="not_a_member"), set()),
-)
+A, B, C = member("a"), member("b"), member("c")
+GO = {"mode": "shadow"}
 
 
-def uninstall(reply, typed=None, yes=0, dry=0):
+def uninstall(reply, variables="", typed=None):
     keyboard, terminal = os.openpty()
     os.write(keyboard, (typed or "").encode())
-    done = subprocess.run(["sh", "-euc", UNINSTALL, PARTS, reply, str(yes), str(dry)], stdout=subprocess.PIPE,
+    done = subprocess.run(["sh", "-euc", UNINSTALL, PARTS, reply, variables], stdout=subprocess.PIPE,
                           stdin=subprocess.DEVNULL if typed is None else terminal, text=True, timeout=60)
     os.close(keyboard)
     os.close(terminal)
@@ -79,15 +55,40 @@ def uninstall(reply, typed=None, yes=0, dry=0):
     return done.stdout
 
 
-def test_warnings():
-    for reply, wanted in ROWS:
-        before, after = uninstall(reply).split("REMOVING")
-        assert {phrase for phrase in PHRASES if phrase in before} == wanted, f"{reply}\n{before}"
-        assert ("make another voter ready" in before) == (NO_SEQUENCER in wanted), before
-        assert "managed op-node" in before and "sequencer key" in after, before + after
-        assert ("REMOVING" in uninstall(reply, "no\n")) == (not wanted), reply
-    voter = status(A, B)
-    for typed in ("\n", "\x04"):
-        assert "Nothing was changed" in uninstall(voter, typed)
-    for said in (uninstall(voter, "yes\n"), uninstall(voter, "no\n", yes=1), uninstall(voter, "no\n", dry=1)):
-        assert NO_QUORUM in said and "REMOVING" in said, said
+@pytest.mark.parametrize("reply, variables, loss", [
+    (status(A, B, C), "may_drain=0", "c is unreachable"),
+    (status(A, B, member("c", suffrage=1)), "", "LOSE ITS QUORUM"),
+    (status(A, B, role="leader"), "", "conductorctl transfer"),
+    (status(A, role="leader"), "", "the only voter"),
+    (status(A, B, C, shadow=GO, sequencer_active=True), "", "transfer Go's leadership"),
+    (status(A, B, shadow={"mode": "off"}), "", "LOSE ITS QUORUM"),
+    *((reply, "", "does not report its members") for reply in ("", "no JSON", status(role="unknown")))],
+    ids=range(9))
+def test_only_force_accepts_a_loss(reply, variables, loss):
+    for more, typed in (("", None), ("yes=1", None), ("yes=1", "yes\n"), ("", "yes\n")):
+        said = uninstall(reply, f"{variables} {more}", typed)
+        assert loss in said and "add --force" in said and "REMOVING" not in said, said
+    said = uninstall(reply, f"{variables} force=1")
+    assert "REMOVING" in said and "CALL" not in said, said
+
+
+def test_a_spare_voter_is_asked_about_and_does_not_stay_drained():
+    voter = status(A, B, C)
+    before, after = uninstall(voter).split("REMOVING")
+    assert "CALL drain a\nCALL undrain a\n" in before and "managed op-node" in before and "sequencer key" in after
+    assert "undrain" not in uninstall(status(member("a", drained=True), B, C))
+    for typed in ("no\n", "\n", "\x04"):
+        for said in (uninstall(voter, "", typed), uninstall(voter, "force=1", typed)):
+            assert "Nothing was changed" in said and "CALL" not in said, said
+    assert "REMOVING" in uninstall(voter, "", "yes\n") and "REMOVING" in uninstall(voter, "yes=1", "no\n")
+    assert "CALL" not in uninstall(voter, "dry=1", "no\n")
+    assert "may still be a voter" in uninstall("", "is_running=0").split("REMOVING")[-2]
+
+
+def test_a_node_without_a_needed_vote_goes_at_once():
+    # A removed node may never receive the entry that removes it.
+    for reply in (status(member("a", suffrage=1), B), status(B, C), status(), status(A, B, shadow=GO),
+                  status(A, B, ready_reason="paused", outside_reason="removed"),
+                  status(A, B, ready_reason="not_a_member")):
+        said = uninstall(reply, "may_drain=0", "no\n")
+        assert "REMOVING" in said and "CALL" not in said, said

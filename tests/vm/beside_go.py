@@ -92,7 +92,7 @@ def try_with_the_installer(c, chain, reader):
         vm.shell("op-conductor-install --yes --rpc-port 8557")
         chain.move_go(vm, OWN_PORT)
     for vm in c.vms:
-        vm.shell("op-conductor-install --uninstall && rm -rf /var/lib/op-conductor /etc/op-conductor")
+        vm.shell("op-conductor-install --uninstall --force && rm -rf /var/lib/op-conductor /etc/op-conductor")
     chain.wait_go_commits()
     say("a trial with the installer has ended, and Go is in charge")
 

@@ -19,6 +19,7 @@ APT = "apt-get -q -y --allow-downgrades --reinstall -o APT::Sandbox::User=root -
 HOLD_LEVEL = "--set raft.max-level=1"
 WITHOUT_KEYS = (
     "--set consensus.tls.ca= --set consensus.tls.cert= --set consensus.tls.key= --set rpc.jwt-secret= "
+    "--set rpc.addr=0.0.0.0 "
     "--set consensus.tls.allow-plain=false"
 )
 
@@ -83,7 +84,7 @@ def play_old_cluster(c, _deb):
     stage(c)
     first, second, third = c.vms
     for vm in c.vms:
-        mode = "--bootstrap" if vm is first else f"--join {first.address}"
+        mode = ("--bootstrap" if vm is first else f"--join {first.address}") + " --set rpc.addr=0.0.0.0"
         vm.shell(f"first/packaging/install {mode} --yes --deb stage/{FIRST}.deb --node-command '{c.node_command(vm)}'")
     first.shell("conductorctl resume")
     c.wait_ready(*c.vms)

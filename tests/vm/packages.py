@@ -83,7 +83,7 @@ def play(c, files):
     # The slowest case: the first member, which waits for others in vain.
     took = timed(by_dnf, f"tar -xzf archive.tar.gz && op-conductor-*/install {flags(by_dnf)}")
     say(f"from the archive to a running service: {took:.1f} s")
-    by_dnf.shell("op-conductor-install --uninstall && rm -r /etc/op-conductor /var/lib/op-conductor*")
+    by_dnf.shell("op-conductor-install --uninstall --force && rm -r /etc/op-conductor /var/lib/op-conductor*")
     by_dnf.shell(f"cat > sh.spec && rpmbuild -bb sh.spec && {DNF} install rpmbuild/RPMS/*/*.rpm", text_in=SHELL_SPEC)
     by_dnf.shell(f"{DNF} install ./ours.rpm")
     for vm in (by_apt, by_dnf):

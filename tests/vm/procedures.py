@@ -270,7 +270,7 @@ def play_access(c, archive):
 
 
 def play_plaintext(c, archive):
-    operator, reader = deploy_cluster(c, archive, "SET=consensus.tls.ca=")
+    operator, reader = deploy_cluster(c, archive, "SET=consensus.tls.ca=\nSET=rpc.addr=0.0.0.0")
     allow, require = blocks("access.md#enable-mtls-on-a-running-cluster")
     for vm in c.vms:
         misses_no_block(c, f"mTLS on {vm.name}", lambda: reader.on(vm, allow[:1] if vm is c.vms[0] else allow[1:]))

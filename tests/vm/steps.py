@@ -299,11 +299,11 @@ def leave_and_purge(c, files_before):
     lead = cl.wait_for(c.leader, 20, "a leader")
     gone = next(vm for vm in c.vms if vm is not lead and vm.name in files_before)
     said = decline_uninstall(gone)
-    assert "is still a voter" in said and "QUORUM" not in said and "NO OTHER VOTER" not in said, said
+    assert "is still a voter" in said and "QUORUM" not in said, said
     gone.shell(f"{CTL} --yes remove {gone.name}")
     c.cost(f"{gone.name} is uninstalled", lambda: say(last_lines(gone.shell(UNINSTALL_ON_TERMINAL))), 3 * BLOCK_MS)
     said = decline_uninstall(cl.wait_for(c.leader, 20, "a leader"))
-    assert "LOSES ITS QUORUM" in said and "conductorctl transfer" in said, said
+    assert "LOSE ITS QUORUM" in said and "conductorctl transfer" in said, said
     assert gone.shell("systemctl is-active op-conductor", check=False).strip() == "inactive"
     assert gone.shell(f"pgrep -u {USERS} -l || true") == "", "processes are left behind"
     assert (gone.root / "etc/op-conductor/op-conductor.env").exists() and not (gone.root / "usr/bin/op-conductor").exists()
