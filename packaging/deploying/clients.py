@@ -27,6 +27,8 @@ ENGINE_SECRET, P2P_KEY = "generated-engine.hex", "generated-p2p.key"
 ELF_MAGIC = b"\x7fELF"
 OTHER_SYSTEMS = (b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ")  # macOS and Windows
 ELF_MACHINES = {0x3E: "x86_64", 0xB7: "aarch64"}
+# op-geth's and op-reth's flags that take a key itself, and a password in a URL.
+SECRET_WORD = re.compile(r"--?(nodekeyhex|p2p-secret-key-hex|rpc\.jwtsecret)(?![\w.-])|\w://[^/@\s]*:[^/@\s]+@")
 HEADER_BYTES = 64
 CHUNK_BYTES = 1 << 20
 INITIALIZE = pathlib.Path(__file__).with_name("remote") / "initialize.sh"
@@ -189,6 +191,10 @@ def split_command(host: Host, setting: str, text: str) -> list[str]:
         raise Failure(f"the {setting} of {host.name} has an open quote") from None
     if not words or not words[0].startswith("/"):
         raise Failure(f"the {setting} of {host.name} must begin with {{file:PROGRAM}}, or with a program's whole path")
+    if found := SECRET_WORD.search(text):
+        raise Failure(f"the {setting} of {host.name} has {f'--{found[1]}' if found[1] else 'a password in a URL'}, "
+                      "but every user of that host can read a command line. Give the client a file instead, with "
+                      "{p2p-key} or {file:PATH}")
     host.warnings.update(f"a word of {setting} {mistake}" for mistake in map(find_mistake, words) if mistake)
     return words
 

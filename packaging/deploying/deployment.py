@@ -5,24 +5,22 @@ import contextlib
 import dataclasses
 import os
 import pathlib
-import re
 import secrets
 import shutil
-import stat
 import time
 from typing import Iterator
 
 from deploying import clients, peers, phases, reports, rotation
 from deploying.chain import check_chain
-from deploying.files import (NEW_SEED, SEED, check_keys_fit, describe_differing_keys, end_last_line, prepare_keys,
-                             read_seed, write_private)
+from deploying.files import (NEW_SEED, SEED, USED, check_keys_fit, describe_differing_keys, end_last_line,
+                             prepare_keys, read_seed, write_private)
 from deploying.hosts import Host, check_left_overs, read_env_files, read_hosts
 from deploying.job import Job
 from deploying.locks import holding_locks
 from deploying.output import say, show
 from deploying.phases import look, outcome, plan, schedule, single_sequencer
 from deploying.remote import Remote
-from deploying.syntax import Failure, read_lines
+from deploying.syntax import Failure
 
 
 @dataclasses.dataclass
@@ -33,7 +31,7 @@ class Options:
     action: str = ""  # empty for a deployment
     is_dry_run: bool = False
     wait_s: int = 60
-    force: bool = False
+    force: int = 0  # how often --force was given
     needs_canary: bool = True
     may_downgrade: bool = False
     may_reschedule: bool = False
@@ -49,15 +47,6 @@ def before_any_change(is_first_round: bool = True) -> Iterator[None]:
         raise Failure(f"no host was changed. {e}") from None
 
 
-def warn_of_readable_secrets(path: pathlib.Path, hosts: list[Host]) -> None:
-    files = {file for host in hosts for file in host.env_files}
-    if any(re.search(r"sequencer[._]key[ =]+\S", line, re.I) for _, line in read_lines(path)):
-        files.add(path)
-    for file in sorted(files):
-        if file.stat().st_mode & stat.S_IROTH:
-            say(f"warning: every user can read the secrets in {file}: run chmod 600 {file}")
-
-
 def read_list(options: Options) -> list[Host]:
     check_left_overs(options.path)
     hosts = read_hosts(options.path)
@@ -66,8 +55,8 @@ def read_list(options: Options) -> list[Host]:
     return hosts
 
 
-def find_keys(options: Options, job: Job) -> pathlib.Path:
-    return options.path.parent / os.path.expanduser(job.hosts[0].values.get("KEYS") or "keys")
+def find_keys(options: Options, hosts: list[Host]) -> pathlib.Path:
+    return options.path.parent / os.path.expanduser(hosts[0].values.get("KEYS") or "keys")
 
 
 def save_keys(job: Job, keys: pathlib.Path, seed: bytes) -> None:
@@ -83,9 +72,25 @@ def save_keys(job: Job, keys: pathlib.Path, seed: bytes) -> None:
         say(f"made {keys / SEED}, from which the clients' secrets are derived. Back it up with the other keys")
 
 
+def check_keys_are_unused(keys: pathlib.Path, job: Job) -> None:
+    """A list that names only empty hosts by mistake would make a second cluster for the chain of these keys."""
+    if not keys.exists() or not all(host.is_new for host in job.hosts):
+        return
+    text = f"no listed host is a member, so they would form a NEW cluster, although {keys}"
+    if (keys / USED).exists() and not job.force:
+        raise Failure(f"{text} belongs to an existing one. Two clusters fork the chain, so list that cluster's "
+                      "members too. If it is gone for good, add --force. For another chain, use other KEYS")
+    say(f"warning: {text} exists. Do not unpause it if the chain has a cluster already")
+
+
+def mark_keys_as_used(keys: pathlib.Path, job: Job) -> None:
+    if os.access(keys, os.W_OK) and not (keys / USED).exists() and any(host.has_cluster for host in job.hosts):
+        write_private(keys / USED, "These keys belong to a cluster, so deploy forms no other with them.\n")
+
+
 def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_round: bool = True) -> None:
     """Brings the hosts in line with the list, or shows how it would."""
-    keys = find_keys(options, job)
+    keys = find_keys(options, job.hosts)
     with before_any_change(is_first_round):
         if any(host.is_new and host.has_keys for host in job.all_reached):
             job.keys = prepare_keys(keys, job.all_reached, job.release, options.scratch)
@@ -93,24 +98,24 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_ro
         single_sequencer.check_old_host(job)
         plan.plan_all(job)
         check_chain(job.remote, job.all_reached)
-        last_run = plan.compare_with_runs(job, job.remote.operator)
+        earlier = plan.compare_with_runs(job, job.remote.operator)
         fork_changes = schedule.check_forks(job, time.time())
         risky = [] if options.may_reschedule else fork_changes
-        schedule.refuse_risky_changes(job, risky, last_run, time.time())
+        schedule.refuse_risky_changes(job, risky, earlier.last, time.time())
+        plan.accept_undo(job, earlier.undone, options.force, options.may_downgrade)
+        check_keys_are_unused(keys, job)
     plan.show_plans(job, options.is_dry_run)
-    if keys.exists() and all(host.is_new for host in job.hosts):
-        say(f"warning: {keys} exists, but no listed host is a member, so they form a NEW cluster. "
-            "Do not resume it if the chain has a cluster already: list that cluster's members instead")
     if options.is_dry_run:
         outcome.warn_of_skipped_replicas(job)
         return
     save_keys(job, keys, client_secrets.seed)
     with before_any_change(is_first_round):
         phases.copy_files(job)
-        schedule.refuse_risky_changes(job, risky, last_run, time.time())  # The copies may have used up the notice.
+        schedule.refuse_risky_changes(job, risky, earlier.last, time.time())  # The copies may have used up the notice.
     try:
         phases.change_hosts(job)
     finally:  # A run can fail after every host has got the forks, and the next run then finds no change.
+        mark_keys_as_used(keys, job)
         if fork_changes:
             say("warning: restart op-batcher before the fork, once every sequencer has the new times. It reads the "
                 "forks only at its start, and cannot post the blocks of one that it does not know")
@@ -127,7 +132,7 @@ def report(options: Options, job: Job, client_secrets: peers.Secrets) -> None:
 
 
 def deploy(options: Options, job: Job) -> None:
-    keys = find_keys(options, job)
+    keys = find_keys(options, job.hosts)
     with before_any_change():
         check_keys_fit(keys, job.all_reached)
         for warning in describe_differing_keys(keys, job.all_reached):
@@ -140,7 +145,7 @@ def deploy(options: Options, job: Job) -> None:
 
 def start_over(options: Options, job: Job) -> Job:
     """Returns a job for another round under the same locks."""
-    again = Job(read_list(options), job.remote, options.wait_s, options.force, options.needs_canary)
+    again = Job(read_list(options), job.remote, options.wait_s, options.force > 0, options.needs_canary)
     look.look_at_cluster(again)
     return again
 
@@ -155,7 +160,7 @@ def require_changed_replicas(job: Job) -> None:
 
 
 def rotate_client_keys(options: Options, job: Job) -> None:
-    keys = find_keys(options, job)
+    keys = find_keys(options, job.hosts)
     if absent := rotation.describe_absent(job):
         raise Failure(f"{', and '.join(absent)}. Its peers would no longer know it, so first repair or replace it")
     if not any(clients.find_secret_files(host) for host in job.all_reached):
@@ -184,7 +189,7 @@ def act(options: Options, job: Job) -> None:
     if not options.action:
         deploy(options, job)
         return
-    keys = find_keys(options, job)
+    keys = find_keys(options, job.hosts)
     if not options.force:
         check_keys_fit(keys, job.all_reached)
     if options.action == "switch":
@@ -196,7 +201,7 @@ def act(options: Options, job: Job) -> None:
 
 
 def run(options: Options, hosts: list[Host], remote: Remote) -> None:
-    job = Job(hosts, remote, options.wait_s, options.force, options.needs_canary)
+    job = Job(hosts, remote, options.wait_s, options.force > 0, options.needs_canary)
     with contextlib.ExitStack() as stack:
         with before_any_change():
             say(f"asking {', '.join(host.name for host in hosts)}")

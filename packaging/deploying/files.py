@@ -21,6 +21,7 @@ LIST_FILE = "files/usr/share/op-conductor/installer/files"  # has the checksums 
 VERSION_FILE = "files/usr/share/op-conductor/installer/version"
 READER_FILE = "files/usr/share/op-conductor/installer/env_file.sh"
 SEED = "clients.hex"  # from which the clients' secrets are derived
+USED = "in-use"  # It exists once the keys have served a cluster.
 NEW_SECRET, NEW_CA, NEW_SEED = "jwt.new", "ca.new", "clients.new"  # They exist while a rotation is unfinished.
 COMMAND_TIMEOUT_S = 60
 DEBIAN_ARCH = {"x86_64": "amd64", "aarch64": "arm64"}

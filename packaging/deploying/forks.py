@@ -7,28 +7,28 @@ from __future__ import annotations
 import dataclasses
 import re
 import time
-from typing import Dict, Mapping
+from typing import Mapping
 
-Schedule = Dict[str, int]  # activation times, by the names of the rollup config
+from deploying.chain_files import GENESIS, KNOWN, ONLY_OF_NODE, ROLLUP, Config, Schedule, name_of
+
 MIN_NOTICE_S = 120
-KNOWN = "regolith canyon ecotone fjord granite holocene isthmus jovian karst lagoon".split()
-ONLY_OF_NODE = ("delta", "pectra_blob_schedule")
+MAX_NOTICE_S = 10 * 365 * 86400
+EARLIEST_S = 1_000_000_000  # A smaller number is an offset, a block number or a date, but no Unix time of any chain.
 # The execution client activates these together with the OP Stack fork that brings them.
 OF_L1 = re.compile(r"shanghai|cancun|prague|osaka|amsterdam|verkle|bpo\d+")
-ALIASES = {"interop": "lagoon", "pectrablobschedule": "pectra_blob_schedule"}
-# remote/survey.sh applies the same two patterns to what a host has.
-FORK_WORDS = re.compile(r"""(?:--?override\.(?P<flag>[a-z0-9]+)[= ]+|_NODE_OVERRIDE_(?P<variable>[A-Z0-9]+)=)"""
-                        r"""["']?(?P<time>0x[0-9a-fA-F]+|[0-9]+)|(?:--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)"""
-                        r"""["']?(?P<rollup>/[^ "']+)|(?P<json>/[^ "'=,]+\.json)""")
-ENTRY = re.compile(r'"(l2_chain_id|optimism|\w+(?:_time|Time))"\s*:\s*([0-9]+|\{)')
-
-
-@dataclasses.dataclass
-class Config:
-    """A rollup config or an L2 genesis."""
-    is_rollup: bool
-    forks: Schedule
-    start_s: int = 0  # genesis.l2_time of a rollup config
+# op-geth takes a time for these forks, and keeps the old rules. Every later fork needs them.
+ONLY_LISTED_BY_GETH = ("karst", "lagoon")
+# The name of the program, or a flag that op-reth lacks.
+OF_GETH = re.compile(r"^\S*geth[^/\s]*(?!\S)|\s--?(syncmode|gcmode|state\.scheme)\b")
+# fork_words in remote/survey.sh keeps of a host's commands what these patterns need.
+OVERRIDE = re.compile(r"""(?:-override\.(?!genesis)(?P<flag>\w+)[= ]+|--(?P<kona>[a-z-]+)-override[= ]+|"""
+                      r"""(?:_NODE|GETH)_OVERRIDE_(?!GENESIS)(?P<variable>\w+)=)["']?(?P<time>[^\s"']+)""")
+FILE_FLAGS = {ROLLUP: r"(?:-(?:rollup\.config|l2-config-file|rollup-cfg)[= ]+|_NODE_ROLLUP_CONFIG=)",
+              GENESIS: r"(?:--chain|-override\.genesis)[= ]+"}
+NETWORK = re.compile(r"""(?:(?<![^\s"'])--?network[= ]+|OP_NODE_NETWORK=)["']?\w""")
+PATH = re.compile(r"""(?<![^\s="'])/[^\s"'=,;]+""")
+# Go reads a leading zero as octal, and Rust does not.
+TIME = re.compile("0|[1-9][0-9]{0,19}|0[xX][0-9a-fA-F]{1,16}")
 
 
 @dataclasses.dataclass
@@ -40,7 +40,21 @@ class Words:
 
     @property
     def paths(self) -> list[str]:
-        return [path for text in (self.node, self.execution, self.init) for path in find_paths(text)]
+        return [path for text in (self.node, self.execution, self.init) for path in PATH.findall(text)]
+
+    @property
+    def is_geth(self) -> bool:
+        return OF_GETH.search(self.execution) is not None
+
+    @property
+    def named_files(self) -> dict[str, str]:
+        """The kinds of the files that a client certainly reads as its chain."""
+        genesis = find_values(f"{self.init} {self.execution}", GENESIS)
+        if self.is_geth and " init " in self.init:
+            genesis.append(self.init.split()[-1].strip("\"'"))
+        # --chain also takes the name of a chain that is compiled in.
+        return {**dict.fromkeys(find_values(self.node, ROLLUP)[-1:], ROLLUP),
+                **{value: GENESIS for value in genesis if not re.fullmatch(r"[\w-]+", value)}}
 
 
 @dataclasses.dataclass
@@ -56,8 +70,11 @@ class Change:
     fork: str
     before: int | None
     after: int | None
+    is_seen: bool = True  # Otherwise the new commands name no file in which deploy could look the fork up.
 
     def __str__(self) -> str:
+        if not self.is_seen:
+            return f"leave it to the clients whether {self.fork} stays scheduled {describe_time(self.before)}"
         if self.before is None:
             return f"add {self.fork} {describe_time(self.after)}"
         if self.after is None:
@@ -77,34 +94,50 @@ def describe_time(time_s: int | None) -> str:
     return f"for {format_time(time_s)}" if time_s else "from the genesis"
 
 
-def name_of(word: str) -> str:
-    name = re.sub("(_time|Time)$", "", word).lower()
-    return ALIASES.get(name, name)
+def find_values(text: str, kind: str) -> list[str]:
+    """Leaves out what only a shell can tell."""
+    return re.findall(rf"""{FILE_FLAGS[kind]}["']?([^\s"';$`][^\s"';]*)""", text)
 
 
-def parse_config(text: str) -> Config | None:
-    entries = dict(ENTRY.findall(text))
-    if "l2_chain_id" not in entries and "optimism" not in entries:
-        return None
-    times = {name_of(key): int(value) for key, value in entries.items() if key.endswith("ime") and value != "{"}
-    start_s = times.pop("l2", 0)
-    return Config("l2_chain_id" in entries, {name: at for name, at in times.items() if name != "block"}, start_s)
-
-
-def find_paths(text: str) -> list[str]:
-    return [found["rollup"] or found["json"] for found in FORK_WORDS.finditer(text) if not found["time"]]
+def list_overrides(text: str) -> list[tuple[str, str]]:
+    return [(name_of(found["flag"] or found["kona"] or found["variable"]), found["time"])
+            for found in OVERRIDE.finditer(text)]
 
 
 def find_overrides(text: str) -> Schedule:
-    return {name_of(found["flag"] or found["variable"]): int(found["time"], 16 if "x" in found["time"] else 10)
-            for found in FORK_WORDS.finditer(text) if found["time"]}
+    return {name: int(value, 0) for name, value in list_overrides(text) if TIME.fullmatch(value)}
+
+
+def find_mistake_in_words(words: Words) -> str:
+    """Returns what keeps deploy from reading the forks as the clients do, or ""."""
+    for name, value in list_overrides(f"{words.node} {words.execution} {words.init}"):
+        if not TIME.fullmatch(value):
+            return f"the override of {name} is {value[:40]}, but must be a Unix time in plain decimal digits"
+    for value, kind in words.named_files.items():
+        if not value.startswith("/"):
+            return f"deploy cannot find the {kind} {value[:80]}: write {{file:PATH}}, or its whole path on the host"
+    if NETWORK.search(words.node) and ROLLUP in words.named_files.values():
+        return "op-node ignores its rollup config, because it also has --network: remove one of them"
+    return ""
+
+
+def find_implausible(forks: Forks, now_s: float) -> str:
+    """Returns what is wrong with a time that can only be a mistake, or ""."""
+    for name, at in {"the genesis": forks.start_s, **forks.times}.items():
+        if at > now_s + MAX_NOTICE_S:
+            return (f"the time of {name}, {at}, is more than ten years away. Is it in milliseconds? Write Unix "
+                    "seconds, and leave out a fork that is not scheduled")
+        if 1 < at < EARLIEST_S and not 0 < forks.start_s < EARLIEST_S:
+            return (f"the time of {name}, {at}, is before the year 2001. Is it an offset or a block number? Write "
+                    "Unix seconds, or 0 for a fork that is active from the genesis")
+    return ""
 
 
 def read_forks(text: str, configs: Mapping[str, Config | None], is_rollup: bool, overrides: str) -> Forks:
-    found = [config for path in find_paths(text) if (config := configs.get(path)) and config.is_rollup == is_rollup]
+    found = [config for path in PATH.findall(text) if (config := configs.get(path)) and config.is_rollup == is_rollup]
     times = {**(found[-1].forks if found else {}), **find_overrides(overrides)}
     return Forks({name: at for name, at in times.items() if not OF_L1.fullmatch(name)}, bool(found),
-                 found[-1].start_s if found else 0)
+                 found[-1].start_s if found and is_rollup else 0)
 
 
 def of_node(words: Words, configs: Mapping[str, Config | None]) -> Forks:
@@ -179,6 +212,8 @@ def find_unchecked(node: Forks, execution: Forks, now_s: float) -> list[str]:
 
 def objection_to(change: Change, is_running: bool, now_s: float) -> str:
     """Returns why the change needs the operator's word, or ""."""
+    if not change.is_seen:
+        return "deploy sees no chain file in their new commands, and a client without that fork would leave the chain"
     if change.after is None or (change.before is not None and change.after > change.before):
         return "every node that keeps the present schedule would leave the chain"
     if is_running and change.after <= now_s:

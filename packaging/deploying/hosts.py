@@ -32,6 +32,7 @@ SEQUENCER_SETTING = re.compile(
     r"""(?:sequencer|conductor)[._]enabled(?!=["']?(?:0|f|false)\b)|mode[=\s]+["']?sequencer)""", re.I)
 HIDE_HEALTH = ("paused", "drained", "held_down")  # These readiness reasons say nothing about op-node.
 DEFAULT_PORT = 50050
+MAX_MEMBERS = 16
 
 
 @dataclasses.dataclass
@@ -335,6 +336,9 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
     common, *sections = read_sections(path)
     if not sections:
         raise Failure(f"{path} lists no host: begin each with a line [NAME]")
+    if len(sections) > MAX_MEMBERS:
+        raise Failure(f"{path} lists {len(sections)} hosts, but a cluster has at most {MAX_MEMBERS} members, "
+                      "including its replicas")
     hosts: list[Host] = []
     for own in sections:
         host = Host(own.name, {**common.values, **own.values}, common.settings + own.settings,

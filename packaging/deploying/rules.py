@@ -8,7 +8,7 @@ from __future__ import annotations
 import dataclasses
 import re
 
-from deploying.hosts import Host
+from deploying.hosts import MAX_MEMBERS, Host
 from deploying.syntax import MANUAL
 
 DISK_HANG_MS = 10_000  # Releases before 0.5.0 call a member with such a write "ready".
@@ -109,6 +109,20 @@ def obstacle_to_start(hosts: list[Host]) -> str:
         return (f"{' and '.join(dead)} are unreachable and not in the list, but there are fewer new hosts: "
                 "list the members that stay")
     return ""
+
+
+def obstacle_to_size(hosts: list[Host], replicas: list[Host]) -> str:
+    """Members that are not in the list stay, unless they are dead and a new host of their kind replaces them."""
+    members = {*find_members(hosts), *find_members(hosts, replicas=True)}
+    count = len(members)
+    for group, are_replicas in ((hosts, False), (replicas, True)):
+        new = sum(host.name not in members for host in group)
+        count += max(new - len(find_unlisted(hosts, is_alive=False, replicas=are_replicas)), 0)
+    if count <= MAX_MEMBERS:
+        return ""
+    unlisted = sorted(members - {host.name for host in hosts + replicas})
+    return (f"the cluster would have {count} members, but can have at most {MAX_MEMBERS}. These are not in the list: "
+            f"{', '.join(unlisted)}. Remove a member with conductorctl remove")
 
 
 def has_other_ports(hosts: list[Host]) -> bool:

@@ -83,7 +83,7 @@ def describe_replacements(replacements: list[Replacement]) -> list[str]:
     names: dict[tuple[Operator, bool], dict[str, None]] = {}
     for replacement in replacements:
         names.setdefault((replacement.operator, replacement.is_return), {})[replacement.name] = None
-    return [f"warning: this undoes the run of {operator}, by going back to an earlier state of: {', '.join(listed)}"
+    return [f"this undoes the run of {operator}, by going back to an earlier state of: {', '.join(listed)}"
             if is_return else
             f"this replaces what the run of {operator} has set: {', '.join(listed)}"
             for (operator, is_return), listed in names.items()]

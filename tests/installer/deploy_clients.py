@@ -12,7 +12,7 @@ from unittest import mock
 
 import pytest
 
-from deploying import chain, clients, files, installer_input, peers, reports, rotation
+from deploying import chain, clients, files, installer_input, peers, reports, rotation, secret_files
 from deploying.facts import Facts, parse_status
 from deploying.hosts import Failure, Host, check_left_overs, read_env_files, read_hosts
 from deploying.phases import plan
@@ -174,12 +174,34 @@ def test_a_single_sequencer_gets_no_empty_list(folder):
     ("{file:op-reth}", "op-reth", "whole path"),
     ("--ipcdisable", "'--ipcdisable", "open quote"),
     ("--authrpc.jwtsecret={engine-secret}", "", "no EXECUTION_COMMAND gives it"),
+    ("--ipcdisable", "--nodekeyhex=5e5e", "has --nodekeyhex, but every user"),
+    ("--ipcdisable", "--rollup.sequencer=http://any:5e5e@a:8547", "has a password in a URL, but every user"),
     ("KEYS=keys", "EXECUTION_INIT=/bin/init", "must write to {data}"),
     ("[seq-3]", "[seq-3]\nROLE=witness\nEXECUTION_COMMAND=/bin/x", "needs no execution client"),
     ("[seq-3]", "[seq-3]\nROLE=replica\nNODE_COMMAND=", "does not get the sequencers' EXECUTION_COMMAND")])
 def test_mistakes_in_the_list(folder, old, new, words):
     with pytest.raises(Failure, match=re.escape(words)):
         fill(folder, example().replace(old, new))
+
+
+@pytest.mark.parametrize("line, is_secret", [("", False), (f"OP_NODE_P2P_PRIV_RAW={'5e' * 32}", True),
+                                             ("L1_RPC=https://l1/v2/5e5e5e5e5e5e5e5e5e5e5e", True)])
+def test_other_users_lose_access_to_secret_files(folder, line, is_secret):
+    secret = {"l1.env", "op-node.env", "engine", "keys/jwt.hex", "keys/ca.key", "keys/rpc/a.key"}
+    (folder / "keys/rpc").mkdir(parents=True)
+    for name in (*secret, "keys/ca.crt"):
+        (folder / name).touch()
+    (folder / "cluster.ini").write_text(f"{line}\n" + example().replace("{engine-secret}", "{file:engine}"))
+    paths = [path for path in folder.rglob("*") if path.is_file()]
+    for path in paths:
+        path.chmod(0o664)
+    found = secret_files.find(folder / "cluster.ini", read_hosts(folder / "cluster.ini"), folder / "keys")
+    for is_dry_run, wanted in ((True, set()), (False, secret | ({"cluster.ini"} if is_secret else set()))):
+        secret_files.tighten(found, is_dry_run)
+        assert {str(path.relative_to(folder)) for path in paths if path.stat().st_mode & 0o777 == 0o660} == wanted
+    with mock.patch.object(pathlib.Path, "chmod", side_effect=PermissionError(1, "no")):
+        with pytest.raises(Failure, match="mode cannot be changed"):
+            secret_files.tighten([folder / "keys/ca.crt"], False)
 
 
 def test_programs_for_other_systems(folder):

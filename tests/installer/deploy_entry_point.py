@@ -40,7 +40,8 @@ def write_list(m, genesis_time):
 
 def write_chain(m, **forks):
     (m.home / "rollup.json").write_text(json.dumps({"l2_chain_id": 901, **{f"{f}_time": t for f, t in forks.items()}}))
-    (m.home / "genesis.json").write_text(json.dumps({"optimism": {}, **{f"{f}Time": t for f, t in forks.items()}}))
+    config = {"chainId": 901, "optimism": {}, **{f"{f}Time": t for f, t in forks.items()}}
+    (m.home / "genesis.json").write_text(json.dumps({"config": config}))
 
 
 def looks(m):
@@ -98,7 +99,10 @@ def schedule_fork(m):
     write_chain(m)
     said = m.deploy("--force", code=1)
     assert "undoes the run of bob@" in said and "no host was changed. this would remove jovian" in said
-    assert "would restart" in m.deploy("--reschedule-forks", "--dry-run") and looks(m) == before
+    for flags in ((), ("--dry-run",)):
+        assert "no host was changed. this would undo the run of bob@" in m.deploy("--reschedule-forks", *flags, code=1)
+    assert "would restart" in m.deploy("--reschedule-forks", "--dry-run", user="bob")
+    assert "would restart" in m.deploy("--reschedule-forks", "--dry-run", "--force") and looks(m) == before
     for path, contents in files.items():
         path.write_bytes(contents)
 
@@ -121,6 +125,40 @@ def lose_keys(m):
     assert secret not in m.shell("a", "cat /etc/op-conductor/jwt.hex")
 
 
+def refuse_an_open_port(m):
+    """Earlier releases ran with neither tokens nor an address. It must show before the first host restarts."""
+    file = "/etc/op-conductor/op-conductor.env"
+    m.shell("c", f"cp -p {file} /run/saved && sed -i /^OP_CONDUCTOR_RPC_JWT_SECRET/d {file}")
+    before, client = looks(m), (m.home / "client").read_text()
+    (m.home / "client").write_text(f"{client}# newer\n")
+    for flags in (("--dry-run",), ()):
+        said = m.deploy(*flags, code=1)
+        assert "no host was changed. c failed" in said and "--rpc.addr" in said and "SET=FLAG=VALUE" in said
+    assert looks(m) == before
+    (m.home / "client").write_text(client)
+    m.shell("c", f"cp -p /run/saved {file}")
+
+
+def refuse_a_second_cluster(m):
+    for name in NAMES:
+        m.shell(name, "mv /var/lib/op-conductor /var/lib/aside && mv /usr/bin/conductorctl /usr/bin/aside")
+    assert "belongs to an existing one" in m.deploy("--dry-run", code=1)
+    assert "would start" in m.deploy("--dry-run", "--force")
+    for name in NAMES:
+        m.shell(name, "mv /var/lib/aside /var/lib/op-conductor && mv /usr/bin/aside /usr/bin/conductorctl")
+
+
+def uninstall_beside_a_dead_voter(m):
+    m.shell("c", "systemctl stop op-conductor")
+    before = looks(m)
+    with pytest.raises(AssertionError, match="(?s)c is unreachable.*cannot spare the voter b.*add --force"):
+        m.shell("b", "conductorctl wait-ready && sleep 3 && op-conductor-install --uninstall --yes")
+    assert looks(m) == before
+    m.shell("c", "systemctl restart op-conductor && conductorctl wait-ready && sleep 1")
+    assert "op-conductor is removed" in m.shell("b", "op-conductor-install --uninstall")
+    assert json.loads(m.shell("a", "conductorctl status --json"))["drained"] == []
+
+
 def retire_old_units(m):
     library = "".join((PACKAGING / f"deploying/remote/{name}.sh").read_text() for name in SCRIPTS)
     data = "/var/lib/op-execution/data"
@@ -139,5 +177,38 @@ def test_the_life_of_three_hosts(bin_dir, tmp_path):
     with Machines(tmp_path, bin_dir, NAMES) as m:
         write_list(m, int(time.time()))
         write_chain(m)
-        for step in (set_up, two_operators, schedule_fork, repair_outage, lose_keys, retire_old_units):
+        for step in (set_up, two_operators, schedule_fork, repair_outage, lose_keys, refuse_an_open_port,
+                     refuse_a_second_cluster, retire_old_units):
             step(m)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="the installer creates users, which needs root")
+@pytest.mark.namespaces("net")
+@pytest.mark.timeout(900)
+@pytest.mark.nightly
+def test_the_switch_needs_an_op_node_that_only_systemd_restarts(bin_dir, tmp_path):
+    assert own_namespaces.is_inside(), "the hosts use fixed ports"
+    with Machines(tmp_path, bin_dir, NAMES) as m:
+        now = int(time.time())
+        write_list(m, now)
+        write_chain(m)
+        old = "OLD_UNITS=node\nOLD_NODE_RPC=http://127.0.0.1:9540\nOLD_EXECUTION_RPC=http://127.0.0.1:7540\n"
+        listed = m.home / "cluster.ini"
+        listed.write_text(listed.read_text().replace("[b]", f"{old}[b]"))
+        node = (f"op-node-sim --name=a --data-dir=/var/lib/old --rpc.port=9540 --el.port=7540 --genesis-time={now} "
+                "--flashblocks.port=6540 --block-time-ms=500 --sequencer.enabled "
+                "--peer http://127.0.0.1:9541 --peer http://127.0.0.1:9542")
+
+        def start(script):
+            m.shell("a", f"""echo 'ExecStart=sh -c "{script}"' > /etc/systemd/system/node.service && """
+                         "systemctl restart node")
+
+        start(f"while :; do {node} & echo $! > /run/child; wait; done")
+        assert "--switch will refuse" in m.deploy()
+        for flags in (("--dry-run",), (), ("--force",)):
+            assert "cannot prevent a restart" in m.deploy("--switch", *flags, code=1)
+        m.shell("a", "systemctl stop node && kill $(cat /run/child) && "
+                     "while [ -e /proc/$(cat /run/child)/exe ]; do sleep 0.1; done")
+        start(f"exec {node}")
+        assert "--switch will refuse" not in m.deploy()
+        assert "the cluster sequences" in m.deploy("--switch")

@@ -1,6 +1,7 @@
 """deploy lists the changes of hard forks, refuses the risky ones, and says whose run it undoes."""
 import json
 import pathlib
+import shutil
 from unittest import mock
 
 import pytest
@@ -10,7 +11,7 @@ from deploying import chain, clients, runs
 from deploying.facts import parse_status, parse_survey
 from deploying.hosts import Failure
 from deploying.job import Job
-from deploying.phases import schedule
+from deploying.phases import plan, schedule
 
 START, NOW = 1_700_000_000, 1_800_000_000
 SOON, LATER = NOW + 3600, NOW + 7200
@@ -26,6 +27,7 @@ class Chain:
 
     def prepare(self, rollup, genesis, flags="", node_flags=""):
         clients.read_source.cache_clear()
+        chain.read_local.cache_clear()
         forks = {f"{name}_time": at for name, at in {"isthmus": 0, "delta": 0, **rollup}.items()}
         (self.folder / "rollup.json").write_text(json.dumps(
             {"genesis": {"l2_time": START}, "block_time": 2, "l2_chain_id": 901, **forks}, indent=2))
@@ -94,7 +96,7 @@ def test_an_unchanged_schedule_and_a_new_host_are_quiet(reth):
 
 @pytest.mark.smoke
 def test_the_forks_of_a_large_genesis_are_found(reth):
-    reth.account_bytes = 3 * schedule.END_BYTES
+    reth.account_bytes = 3 * chain.END_BYTES
     reth.install({}, {"karst": SOON})
     assert "this would remove karst" in reth.deploy({}, {})
     assert "but the execution client for 2027" in reth.deploy({}, {"karst": SOON})
@@ -144,13 +146,66 @@ def test_op_geth_needs_a_flag_and_must_keep_it(geth):
 def test_a_client_whose_forks_are_unknown_causes_a_warning(reth):
     reth.text = reth.text.replace("{file:genesis.json}", "optimism")
     assert "cannot tell whether both clients have jovian" in reth.deploy({"jovian": SOON}, {})
-    assert reth.deploy({"jovian": NOW - 5}, {}) == ""
+    said = reth.deploy({"jovian": NOW - 5}, {})
+    assert "the forks of the execution client are not checked" in said and "warning" not in said, said
 
 
-def test_a_fork_that_goes_out_of_sight_causes_a_warning(reth):
+def test_a_fork_that_goes_out_of_sight_is_refused(reth):
     reth.install({"jovian": SOON}, {"jovian": SOON})
     reth.text = reth.text.replace("{file:genesis.json}", "unichain").replace("--rollup.config={file:rollup.json}", "")
-    assert "cannot tell whether jovian stays scheduled" in reth.deploy({}, {})
+    error = reth.deploy({}, {}).partition("error")[2]
+    assert "whether jovian stays scheduled" in error and "--reschedule-forks" in error
+
+
+@pytest.mark.parametrize("at, words", [(SOON * 1000, "milliseconds"), (2 ** 64 - 1, "ten years"), (86400, "offset"),
+                                       (20270116, "before the year"), (str(SOON), "without quotes")])
+def test_a_time_that_can_only_be_a_mistake_is_refused_and_can_be_repaired(reth, at, words):
+    forks = {"jovian": at}
+    for schedules in ((forks, forks), (forks, {}), ({}, forks)):
+        assert words in reth.deploy(*schedules).partition("error")[2]
+    reth.install(forks, forks)
+    assert words not in reth.deploy({"jovian": SOON}, {"jovian": SOON}).partition("error")[2]
+
+
+@pytest.mark.parametrize("flags, words", [
+    (f"--override.jovian={SOON}000", "milliseconds"), ("--override.jovian=1_800_003_600", "decimal digits"),
+    (f"--override.jovian 0{SOON}", "decimal digits"), ("--override.jovian=1.8e9", "decimal digits"),
+    ("--override.jovian=$FORK", "decimal digits"), (f"--jovian-override {SOON}", "op-node would have jovian"),
+    ("--network=op-mainnet", "ignores its rollup config"), ("--rollup.config=rollup.json", "its whole path"),
+    ("--rollup.config=/nowhere/rollup", "seq-1 has no /nowhere/rollup"),
+    ("--rollup.config={file:genesis.json}", "not a valid rollup config")])
+def test_flags_that_cannot_be_checked_are_refused(reth, flags, words):
+    assert words in reth.deploy({}, {}, node_flags=flags).partition("error")[2]
+
+
+@pytest.mark.parametrize("name", ["genesis.JSON", "genesis", "l2.txt"])
+@pytest.mark.parametrize("client", ["op-reth", "op-geth"])
+def test_a_files_name_does_not_matter(folder, capsys, client, name):  # noqa: F811
+    own = Chain(folder, client, capsys)
+    (folder / name).symlink_to("genesis.json")
+    own.text = own.text.replace("genesis.json}", f"{name}}}")
+    assert "op-node would have jovian at no time" in own.deploy({}, {"jovian": SOON})
+    own.install({"jovian": SOON}, {"jovian": SOON})
+    assert "error" in own.deploy({}, {})
+    own.text = own.text.replace(f"{name}}}", "l1.env}")
+    assert "l1.env is not valid JSON" in own.deploy({}, {})
+
+
+@pytest.mark.parametrize("fork, flag", [("karst", "karst"), ("lagoon", "interop")])
+def test_op_geth_gets_no_fork_that_it_only_lists(geth, fork, flag):
+    forks = {fork: SOON}
+    assert f"accepts a time for {fork}, but does not implement" in geth.deploy(forks, forks)
+    geth.install({}, {})
+    shutil.copy(geth.folder / "op-geth", geth.folder / "client")
+    geth.text = geth.text.replace("{file:op-geth}", "{file:client}")
+    assert "does not implement" in geth.deploy(forks, {}, flags=f"--override.{flag}={SOON}")
+
+
+@pytest.mark.parametrize("version", ["Geth/v1.101702.0", "reth/v2.3.0"])
+def test_a_client_that_deploy_does_not_run_is_asked_whether_it_is_op_geth(reth, version):
+    reth.text = "NODE_COMMAND={file:op-node} --rollup.config={file:rollup.json}\n[a]\nADDRESS=a"
+    with mock.patch.object(chain, "ask_client", return_value=json.dumps(version)):
+        assert ("does not implement" in reth.deploy({"karst": SOON}, {})) == version.startswith("Geth")
 
 
 @pytest.mark.parametrize("timestamp, number, is_refused", [(hex(START), 0, False), (START, 0, False),
@@ -187,3 +242,17 @@ def test_a_return_to_earlier_files_names_the_run_that_it_undoes(folder):  # noqa
     assert "undoes the run of bob from noon, by going back to an earlier state of: EXECUTION_COMMAND" in said, said
     assert "set: SET=metrics.enabled" in said, said
     assert "5e5e5e" not in stored and "nat=" not in stored
+
+
+@pytest.mark.parametrize("count", [0, 1, 2])
+def test_undoing_a_run_needs_a_force_of_its_own(count):
+    job = mock.Mock(force=count > 0, all_reached=[], hosts=[])
+    undone = [runs.Replacement(runs.Operator("bob", "noon"), "rollup.json", True)]
+    plan.accept_undo(job, [], count, False)
+    assert job.force == (count > 0)
+    if count == 0:
+        with pytest.raises(Failure, match="undo the run of bob from noon.*rollup.json.*add --force"):
+            plan.accept_undo(job, undone, count, False)
+    else:
+        plan.accept_undo(job, undone, count, False)
+        assert job.force == (count == 2)

@@ -32,7 +32,7 @@ class Run:
         monkeypatch.setattr(deployment, "check_chain", lambda *_: None)
         monkeypatch.setattr(deployment, "report", lambda *_: None)
         monkeypatch.setattr(plan, "read_installed_secrets", lambda *_: {})
-        monkeypatch.setattr(plan, "compare_with_runs", lambda *_: None)
+        monkeypatch.setattr(plan, "compare_with_runs", lambda *_: plan.EarlierRuns())
         monkeypatch.setattr(plan, "fill_clients", self.begin_round)
         monkeypatch.setattr(schedule, "check_forks", lambda *_: self.fork_changes)
 

@@ -39,6 +39,17 @@ def test_lists():
         assert words in read(text) and "hidden" not in read(text), (text, read(text))
 
 
+def test_a_cluster_has_at_most_sixteen_members():
+    def listing(count):
+        return "".join(f"[h{n}]\nADDRESS=h{n}\n" + "ROLE=replica\n" * (n > 2) for n in range(count))
+
+    assert len(read(listing(16))) == 16 and "at most 16 members" in read(listing(17))
+    states, members = ("ready", "ready", "ready", NEW), "abcefghijklmnop"
+    assert not rules.obstacle_to_size(cluster(*states, members=members), [])
+    assert not rules.obstacle_to_size(cluster(*states, members=members, gone="q"), [])
+    assert "would have 17 members" in rules.obstacle_to_size(cluster(*states, members=members + "q"), [])
+
+
 def test_contradictions():
     for common, own, words in (("", "ROLE=leader", "must be one of"),
                                ("", "ROLE=witness\nNODE_COMMAND=hidden", "runs no op-node"),

@@ -112,6 +112,7 @@ def unpack_release(top, bin_dir):
     shutil.copytree(PACKAGING / "installer", parts)
     shutil.copytree(PACKAGING / "deploying", top / "deploying", ignore=shutil.ignore_patterns("__pycache__"))
     for source, target in (("deploy", top), ("install", top), ("debian/postinst", parts),
+                           ("debian/prerm", parts), ("install", usr / "bin/op-conductor-install"),
                            ("debian/op-conductor.env", parts.parent),
                            ("systemd/op-conductor.sysusers", usr / "lib/sysusers.d/op-conductor.conf")):
         shutil.copy(PACKAGING / source, target)

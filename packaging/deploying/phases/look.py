@@ -38,7 +38,8 @@ def look_at_cluster(job: Job) -> None:
 
     job.survey_hosts(job.replicas)
     job.wait_for(find_obstacle, is_brief=True)
-    if obstacle := rules.obstacle_to_roles(job.hosts, job.replicas) or rules.obstacle_to_start(job.hosts):
+    if obstacle := (rules.obstacle_to_roles(job.hosts, job.replicas) or rules.obstacle_to_start(job.hosts) or
+                    rules.obstacle_to_size(job.hosts, job.replicas)):
         raise Failure(obstacle)
     if job.replicas or rules.find_members(job.hosts, replicas=True):
         for host in job.all_reached:

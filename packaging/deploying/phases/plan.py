@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import base64
+import dataclasses
 import pathlib
 
 from deploying import clients, peers, reports, rules, runs
@@ -13,6 +14,12 @@ from deploying.phases.replicas import is_excused
 from deploying.remote import on_each
 from deploying.ssh import RemoteFailure
 from deploying.syntax import Failure
+
+
+@dataclasses.dataclass
+class EarlierRuns:
+    last: runs.Operator | None = None
+    undone: list[runs.Replacement] = dataclasses.field(default_factory=list)  # only those of other operators
 
 
 def read_installed_secrets(job: Job, seed: bytes) -> dict[tuple[str, str], str]:
@@ -93,10 +100,10 @@ def plan_all(job: Job) -> None:
         say(f"warning: the replica {name} is not in the list, nor in {{peers}}. Is the list out of date?")
 
 
-def compare_with_runs(job: Job, operator: runs.Operator) -> runs.Operator | None:
-    """Says whose settings this run replaces. Returns who ran deploy last."""
+def compare_with_runs(job: Job, operator: runs.Operator) -> EarlierRuns:
+    """Says whose settings this run replaces."""
     lines: dict[str, list[str]] = {}
-    last = []
+    last, undone = [], []
     for host in job.all_reached:
         [text] = job.remote.ask(host, [("print_runs",)])
         earlier = runs.parse_runs(base64.b64decode(text).decode(errors="replace"))
@@ -105,14 +112,30 @@ def compare_with_runs(job: Job, operator: runs.Operator) -> runs.Operator | None
         last += [run.operator for run in earlier[-1:]]
         is_joining = any(other.name not in rules.find_members(job.hosts) for other in job.hosts)
         if host.plan.changes_anything or host.changes_service or is_joining:
-            for line in runs.describe_replacements(runs.find_replacements(earlier, run)):
+            replacements = runs.find_replacements(earlier, run)
+            undone += [each for each in replacements if each.is_return and each.operator.who != operator.who]
+            for line in runs.describe_replacements(replacements):
                 lines.setdefault(line, []).append(host.name)
     latest = max(last, key=lambda operator: operator.when, default=None)
     if latest:
         say(f"the last run was that of {latest}")
     for line, names in lines.items():
         say(f"{line} (on {', '.join(names)})")
-    return latest
+    return EarlierRuns(latest, undone)
+
+
+def accept_undo(job: Job, undone: list[runs.Replacement], force_count: int, may_downgrade: bool) -> None:
+    """Whoever adds --force for this refusal has not accepted a stalled chain, so that needs a second --force."""
+    if undone and not force_count:
+        raise Failure(f"this would undo the run of {undone[0].operator}, by going back to an earlier state of: "
+                      f"{', '.join(dict.fromkeys(each.name for each in undone))}. Are your files up to date? "
+                      "If you mean it, add --force")
+    if undone and force_count == 1:
+        say("--force accepts only that this undoes another run. To accept any other risk as well, give it twice")
+        job.force = False
+        for host in job.all_reached:
+            check_stopped_service(job, host, may_downgrade)
+        plan_all(job)
 
 
 def show_plans(job: Job, is_dry_run: bool) -> None:

@@ -2,17 +2,13 @@
 from __future__ import annotations
 
 import dataclasses
-import pathlib
-import re
 
-from deploying import forks, rules
+from deploying import chain, forks, rules
 from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import say
 from deploying.runs import Operator
 from deploying.syntax import MANUAL, Failure
-
-END_BYTES = 1 << 20  # A genesis can have gigabytes, and its forks come before or after its accounts.
 
 
 @dataclasses.dataclass
@@ -28,47 +24,20 @@ class Schedules:
     wanted: Clients
     from_genesis: forks.Forks  # those that the execution client would have without data
     reads_genesis: bool
-
-
-def read_ends(source: pathlib.Path | bytes) -> str:
-    if isinstance(source, bytes):
-        return source.decode(errors="replace")
-    with source.open("rb") as file:
-        head = file.read(END_BYTES)
-        file.seek(max(source.stat().st_size - END_BYTES, len(head)))
-        return (head + file.read()).decode(errors="replace")
-
-
-def find_words(host: Host) -> tuple[forks.Words, forks.Words]:
-    """Returns the installed and the wanted ones. A setting that the list leaves out stays on the host."""
-    def of_node(variables: dict[str, str], command: str) -> str:
-        return " ".join([*(f"{name}={value}" for name, value in variables.items()), command])
-
-    def of_service(key: str) -> str:
-        return " ".join(re.findall(f"^{key}=(.*)", host.service, re.M))
-
-    facts = host.facts
-    installed = forks.Words(of_node(facts.node_variables, facts.node_words), facts.execution_words, facts.init_words)
-    keeps_command = not host.node_command and host.setting("node.command") is None
-    node = of_node({**facts.node_variables, **host.variables}, facts.node_words if keeps_command else host.node_command)
-    if not host.service:
-        return installed, forks.Words(node, installed.execution, installed.init)
-    return installed, forks.Words(node, of_service("ExecStart"), of_service("ExecStartPre"))
+    words: forks.Words  # the wanted ones
 
 
 def read_schedules(job: Job, host: Host) -> Schedules:
-    installed, wanted = find_words(host)
-    on_host = [path for path in dict.fromkeys(installed.paths + wanted.paths) if path not in host.files]
-    texts = dict(zip(on_host, job.remote.ask(host, [("print_fork_entries", path) for path in on_host])))
-    texts.update({path: read_ends(file.source) for path, file in host.files.items() if path in wanted.paths or
-                  path in installed.paths})
-    configs = {path: forks.parse_config(text) for path, text in texts.items()}
+    installed, wanted = chain.find_words(host)
+    configs = chain.read_configs(job.remote, host, wanted, is_wanted=True)
+    if not set(installed.paths) <= {*configs, *wanted.paths}:
+        configs = {**chain.read_configs(job.remote, host, installed, is_wanted=False), **configs}
     from_genesis = forks.of_execution(wanted, configs)
     has_data = host.facts.has_data or bool(host.has_old_units and host.values.get("OLD_DATA"))
     reads_genesis = not (has_data and forks.ignores_genesis(wanted, configs))
     execution = from_genesis if reads_genesis else forks.of_execution_with_data(wanted, installed, configs)
     return Schedules(Clients(forks.of_node(installed, configs), forks.of_execution(installed, configs)),
-                     Clients(forks.of_node(wanted, configs), execution), from_genesis, reads_genesis)
+                     Clients(forks.of_node(wanted, configs), execution), from_genesis, reads_genesis, wanted)
 
 
 def find_changes(host: Host, schedules: Schedules) -> list[forks.Change]:
@@ -103,11 +72,39 @@ def compare_clients(host: Host, schedules: Schedules, present: list[forks.Change
     if names := forks.find_unchecked(node, execution, now_s):
         warnings.append(f"deploy cannot tell whether both clients have {', '.join(names)}, because it does not see "
                         "the forks of one. Check that with conductorctl status")
-    before = schedules.installed
-    if names := [*forks.find_unseen(before.node, node, now_s), *forks.find_unseen(before.execution, execution, now_s)]:
-        warnings.append(f"deploy cannot tell whether {', '.join(dict.fromkeys(names))} stays scheduled, because it "
-                        "does not see the forks of the new commands. Check that with conductorctl status")
     return warnings
+
+
+def check_times(job: Job, host: Host, schedules: Schedules, now_s: float) -> None:
+    wanted = schedules.wanted
+    of_genesis = dataclasses.replace(schedules.from_genesis, start_s=wanted.node.start_s)
+    if mistake := forks.find_implausible(wanted.node, now_s) or forks.find_implausible(of_genesis, now_s):
+        raise Failure(f"on {host.name}, {mistake}")
+    names = [name for name in forks.ONLY_LISTED_BY_GETH if name in {**wanted.node.times, **of_genesis.times}]
+    if names and runs_geth(job, host, schedules.words):
+        raise Failure(f"{host.name} would run op-geth, which accepts a time for {names[0]}, but does not implement "
+                      f"that fork. It would leave the chain then: change to op-reth first ({MANUAL}/clients.md)")
+
+
+def runs_geth(job: Job, host: Host, words: forks.Words) -> bool:
+    if host.service:
+        return words.is_geth
+    return chain.ask_client(job.remote, host, "EXECUTION_RPC", "web3_clientVersion").lower().startswith('"geth')
+
+
+def find_lost_from_sight(schedules: Schedules, now_s: float) -> list[forks.Change]:
+    """An upcoming fork that deploy no longer sees may have been removed."""
+    before, after = schedules.installed, schedules.wanted
+    return [forks.Change(name, old.times[name], None, is_seen=False)
+            for old, new in ((before.node, after.node), (before.execution, after.execution)) if old.is_complete
+            for name in forks.find_unseen(old, new, now_s)]
+
+
+def describe_unchecked(host: Host, schedules: Schedules) -> list[str]:
+    clients = (("op-node", schedules.wanted.node), ("the execution client", schedules.from_genesis))
+    names = [name for name, own in clients if not own.is_complete and host.role != "witness"]
+    return [f"the chain and the forks of {' and '.join(names)} are not checked, because deploy sees no chain file. "
+            "conductorctl doctor checks the running clients"] if names else []
 
 
 def say_by_host(texts: dict[str, list[str]], prefix: str = "") -> None:
@@ -119,9 +116,14 @@ def check_forks(job: Job, now_s: float) -> list[forks.Change]:
     """Lists and returns the changes."""
     schedules = {host: read_schedules(job, host) for host in job.all_reached if not host.keeps_units}
     changes: dict[forks.Change, list[str]] = {}
+    notes: dict[str, list[str]] = {}
     for host, own in schedules.items():
-        for change in find_changes(host, own):
+        check_times(job, host, own, now_s)
+        for change in [*find_changes(host, own), *find_lost_from_sight(own, now_s)]:
             changes.setdefault(change, []).append(host.name)
+        for note in describe_unchecked(host, own):
+            notes.setdefault(note, []).append(host.name)
+    say_by_host(notes)
     say_by_host({f"this would {change}": names for change, names in changes.items()})
     present = [change for own in schedules.values()
                for change in forks.find_contradictions(own.installed.node, own.installed.execution)]

@@ -5,8 +5,10 @@ the old units. Which step is due follows from the cluster's state, so cluster.in
 """
 from __future__ import annotations
 
+import urllib.parse
+
 from deploying import rules
-from deploying.clients import DATA
+from deploying.clients import DATA, NODE_RPC
 from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import last_line, say, show
@@ -40,6 +42,21 @@ def check_old_host(job: Job, must_run: bool = False) -> None:
         raise Failure(f"{host.name} has no directory {data}: correct its OLD_DATA")
     if data and is_other and host.facts.has_data:
         raise Failure(f"on {host.name}, both {data} and {DATA} have data: move one away, or remove OLD_DATA")
+
+
+def obstacle_to_fence(job: Job, host: Host) -> str:
+    """Blocking a unit stops only systemd's restarts. So op-node must be its main process, which nothing else starts."""
+    try:
+        url = urllib.parse.urlsplit(host.setting("node.rpc") or host.values.get("OLD_NODE_RPC") or NODE_RPC)
+        port = url.port or (443 if url.scheme in ("https", "wss") else 80)
+    except ValueError:
+        raise Failure(f"the OLD_NODE_RPC of {host.name} has no valid host and port") from None
+    if job.remote.ask(host, [("print_if_main_listener", str(port), *host.old_units)]) == ["yes"]:
+        return ""
+    return (f"deploy cannot prevent a restart of the op-node on {host.name}, which would fork the chain. The program "
+            f"on port {port} is not the main process of {' or '.join(host.old_units)}, so a container runtime or a "
+            "script may start it again. Let a unit run op-node itself, with exec if there is a start script, or "
+            f"switch by hand ({MANUAL}/migrate.md#from-a-single-sequencer-without-deploy)")
 
 
 def end_unfinished_switch(job: Job) -> None:
@@ -98,7 +115,9 @@ def name_next_step(job: Job, command: str) -> bool:
     if not host.is_single_sequencer:
         raise Failure(f"the op-node of {host.name} is not seen to sequence. It must run, and serve its admin API at "
                       "OLD_NODE_RPC. If a switch has stopped its sequencer, run this with --switch again")
-    if waits := describe_waits(job):
+    if obstacle := obstacle_to_fence(job, host):
+        say(f"{host.name} still sequences alone. --switch will refuse, because {obstacle}")
+    elif waits := describe_waits(job):
         say(f"{host.name} still sequences alone. The switch must wait, because {', and '.join(waits)}")
         say(f"next, wait for the sync. To see its progress, run: {command}")
     else:
@@ -120,6 +139,8 @@ def switch(job: Job, command: str, is_dry_run: bool) -> None:
         check_old_host(job, must_run=True)
         if not host.has_node:
             raise Failure(f"nothing was changed. The op-node of {host.name} does not answer")
+        if obstacle := obstacle_to_fence(job, host):
+            raise Failure(f"nothing was changed. {obstacle}")
         if host.is_single_sequencer and (waits := describe_waits(job)):  # Otherwise an earlier switch has stalled.
             raise Failure(f"nothing was changed. The switch must wait, because {', and '.join(waits)}")
         if is_dry_run:

@@ -3,11 +3,12 @@
 
 drop_in_of() { say "/etc/systemd/system/$(systemctl show -p Id "$1" | cut -d = -f 2-).d/replaced-by-op-conductor.conf"; }
 # The units keep running, but cannot start again. A restarted op-node would sequence beside the cluster.
+# systemd before 243 ignores ExecCondition.
 forbid_starts() { # forbid_starts UNIT...
     for unit; do
         file=$(drop_in_of "$unit") && mkdir -p "${file%/*}" || return
         printf '%s\n' '# deploy wrote this file. This unit must not start while the cluster sequences: that would fork the chain.' \
-            '[Service]' 'ExecCondition=/bin/false' > "$file" && sync "$file" || return
+            '[Service]' 'ExecCondition=/bin/false' 'ExecStartPre=/bin/false' > "$file" && sync "$file" || return
     done
     systemctl daemon-reload
 }

@@ -3,10 +3,11 @@
 
 one_line() { tr -s '\r\n' '  '; }
 print_digest() { [ ! -f "$2" ] || say "$1=$(tr -d '[:space:]' < "$2" | sha256sum | cut -c -64)"; } # print_digest NAME PATH
-# Keeps the words that decide a client's forks, and so leaves out its secrets. It agrees with FORK_WORDS in forks.py.
+# Keeps the words that decide a client's forks, which forks.py reads, and so leaves out its secrets.
 fork_words() {
-    grep -aoE -- "(--?override\.[a-z0-9]+[= ]+|_NODE_OVERRIDE_[A-Z0-9]+=)[\"']?(0x[0-9a-fA-F]+|[0-9]+)|(--?rollup\.config[= ]+|_NODE_ROLLUP_CONFIG=)[\"']?/[^ \"']+|/[^ \"'=,]+\.json" |
-        one_line
+    flags='override\.[a-z0-9_]+|[a-z-]+-override|rollup\.config|l2-config-file|rollup-cfg|chain|network'
+    variables='[A-Z_]+_OVERRIDE_[A-Z0-9_]+|[A-Z]+_NODE_(ROLLUP_CONFIG|NETWORK)'
+    grep -aoE -- "(--?($flags)[= ]+|($variables)=)[\"']?[^ \"']+|(^|[ =\"'])/[^ \"'=,;]+" | one_line
 }
 survey_system() {
     say "machine=$(uname -m)"
@@ -38,7 +39,7 @@ survey_clients() {
     [ -z "$command" ] || say node_command=yes
     say "node_user=$(setting NODE_USER)"
     say "node_words=$(say "$command" | fork_words)"
-    say "node_variables=$(grep -s '^[A-Z]*_NODE_\(OVERRIDE_[A-Z0-9]*\|ROLLUP_CONFIG\)=' "$ENV_FILE" | tr -d "\"'" | one_line)"
+    say "node_variables=$(grep -s '^[A-Z]*_NODE_\(OVERRIDE_[A-Z0-9_]*\|ROLLUP_CONFIG\|NETWORK\)=' "$ENV_FILE" | tr -d "\"'" | one_line)"
     say "execution_words=$(grep -s '^ExecStart=' "$SERVICE" | fork_words)"
     say "init_words=$(grep -s '^ExecStartPre=' "$SERVICE" | fork_words)"
     say "files=$(find "$STORE" -mindepth 3 -type f 2> /dev/null | one_line)"
@@ -74,9 +75,25 @@ print_peers() { # print_peers FILE...
 }
 print_file() { head -c 100000 "$1"; }
 print_runs() { base64 -w 0 < "$RUNS"; }
-print_call() { OP_CONDUCTOR_RPC_JWT_SECRET='' timeout 5 /usr/bin/conductorctl --rpc "$1" call "$2"; } # print_call URL METHOD
-# A genesis can have gigabytes, and its forks come before or after its accounts. This agrees with ENTRY in forks.py.
-print_fork_entries() {
-    { head -c 1048576 "$1"; tail -c 1048576 "$1"; } | tr -d '[:space:]' |
-        grep -aoE '"(l2_chain_id|optimism|[A-Za-z0-9_]+(_time|Time))":([0-9]+|\{)' | sort -u
+# The URL may contain a password, and every user can read a command line.
+print_call() { CONDUCTORCTL_RPC=$1 OP_CONDUCTOR_RPC_JWT_SECRET='' timeout 5 /usr/bin/conductorctl call "$2"; } # print_call URL METHOD
+# Prints a JSON file, compressed, and of a large one only the ends. Any other file, such as a key, appears empty.
+print_json() {
+    [ -f "$1" ] || return 0
+    if [ "$(head -c 4096 < "$1" | tr -d '\0\357\273\277\376\377[:space:]' | head -c 1)" != '{' ]; then
+        true
+    elif [ "$(wc -c < "$1")" -le 2097152 ]; then
+        cat < "$1"
+    else
+        head -c 1048576 < "$1" && echo && tail -c 1048576 < "$1"
+    fi | gzip -1 | base64 -w 0
+}
+# Prints yes if the main process of one of the units listens on the port.
+print_if_main_listener() { # print_if_main_listener PORT UNIT...
+    sockets=$(cat /proc/net/tcp /proc/net/tcp6 | awk -v port=":$(printf %04X "$1")\$" '$2 ~ port && $4 == "0A" { print "socket:[" $10 "]" }')
+    shift
+    for unit; do
+        pid=$(systemctl show -p MainPID "$unit" | cut -d = -f 2)
+        if [ -n "$sockets" ] && readlink "/proc/$pid/fd/"* | grep -qxF "$sockets"; then say yes && return; fi
+    done
 }
