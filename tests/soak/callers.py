@@ -33,6 +33,7 @@ def call_once(c, context, number):
 def call_until(is_over, c, authority):
     context = ssl.create_default_context(cafile=authority.cert)
     context.check_hostname = False
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # The certificates of the tests have no extensions.
     for number in itertools.count():
         if is_over.wait(INTERVAL_S):
             return
