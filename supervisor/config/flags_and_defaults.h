@@ -7,6 +7,7 @@
 #include "supervisor/config/options.h"
 
 #include <stddef.h>
+#include <stdint.h>
 
 enum flag_type {
     FLAG_STRING,
@@ -65,7 +66,7 @@ struct flag {
 
 /* Each size must hold whole blocks, and one transaction may be this large. A smaller number, such as 8 for 8 GiB, has
  * lost its unit. */
-#define FLAG_BYTES_MIN (128 * 1024)
+#define FLAG_BYTES_MIN (UINT64_C(128) << 10)
 #define FLAG_NO_FIELD ((size_t)-1)
 
 extern const struct flag flag_table[];

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that Debian's own CMake, GCC and Python accept what they build and run: debian_tools.py
 
-The tests use newer ones, but packaging/package builds with Debian's, and operators run deploy and the devnet with theirs.
+The tests use newer ones, but releases are built with these, and operators run deploy and the devnet with them.
 """
 import concurrent.futures
 import json
