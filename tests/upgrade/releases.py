@@ -37,13 +37,13 @@ def build(release):
     shutil.rmtree(tree, ignore_errors=True)
     tree.mkdir(parents=True)
     subprocess.run(["tar", "-xC", tree], input=archive.stdout, check=True, timeout=120)
-    compile_tree(tree)
+    compile_tree(tree, "-DCMAKE_C_FLAGS=-w")  # A release cannot heed the warnings of a later compiler.
     (tree / "built").touch()
     return tree
 
 
-def compile_tree(tree):
-    for command in (["cmake", "--preset", "release"], ["cmake", "--build", "--preset", "release"]):
+def compile_tree(tree, *options):
+    for command in (["cmake", "--preset", "release", *options], ["cmake", "--build", "--preset", "release"]):
         done = subprocess.run(command, cwd=tree, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               timeout=1800)
         if done.returncode != 0:
