@@ -20,7 +20,6 @@
 /* The maximum for --raft.snapshot-threshold and --raft.trailing-logs. Even the smallest Raft log entry takes 4 KiB of
  * memory and disk. */
 #define LOG_ENTRIES_MAX 65536
-#define BODY_MIN_BYTES 4096
 /* The largest allowed --rpc.max-body-size. rpcd keeps the length of an HTTP body in an int when it prints or proxies
  * the body. */
 #define BODY_MAX_BYTES (1 << 30)
@@ -481,9 +480,9 @@ static int check_rpc(const struct check *c)
     if (o->admin_socket[0] != '\0' && o->admin_socket[0] != '/')
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.admin-socket is \"%s\"; give a path that begins with '/'",
                            FLAG_SHOWN("rpc.admin-socket", o->admin_socket));
-    if (o->rpc_max_body_bytes < BODY_MIN_BYTES || o->rpc_max_body_bytes > BODY_MAX_BYTES)
-        return FAIL_CONFIG(c, "invalid rpc config: --rpc.max-body-size is %llu; want %d to %d bytes",
-                           (unsigned long long)o->rpc_max_body_bytes, BODY_MIN_BYTES, BODY_MAX_BYTES);
+    if (o->rpc_max_body_bytes == 0 || o->rpc_max_body_bytes > BODY_MAX_BYTES)
+        return FAIL_CONFIG(c, "invalid rpc config: --rpc.max-body-size is %llu; want 128KiB to %d bytes",
+                           (unsigned long long)o->rpc_max_body_bytes, BODY_MAX_BYTES);
     if (o->commit_timeout_ms < COMMIT_TIMEOUT_MIN_MS)
         return FAIL_CONFIG(c, "invalid rpc config: --rpc.commit-timeout is %llums; want at least %dms",
                            (unsigned long long)o->commit_timeout_ms, COMMIT_TIMEOUT_MIN_MS);
