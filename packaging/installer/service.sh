@@ -195,7 +195,7 @@ join_cluster() {
     shown=$(printf '%s' "$join" | sed 's|//.*@|//|')
     role=voter
     ! is_replica || role=nonvoter
-    if [ $dry -eq 1 ]; then run conductorctl_at "$shown" "add-$role" "$ID" "$(own_address)"; return; fi
+    if [ $dry -eq 1 ]; then run conductorctl --rpc "$shown" "add-$role" "$ID" "$(own_address)"; return; fi
     # An invitation also renews a certificate. That must neither promote a standby nor depend on the leader's RPC port.
     if has_seat '' && [ -n "$(text_of id)" ]; then say "$ID is a member already"; return; fi
     ! has_seat 1 || role=nonvoter

@@ -262,4 +262,5 @@ def test_settings(bin_dir, tmp_path):
     secret_files(tmp_path)
     without_tokens()
     appended_secrets()
-    assert "add-voter a 127.0.0.1:50050" in install("--dry-run", "--join", "127.0.0.1"), "not the advertised address"
+    said = install("--dry-run", "--join", "127.0.0.1")
+    assert "conductorctl --rpc http://127.0.0.1:8547 add-voter a 127.0.0.1:50050" in said, "not the advertised address"
