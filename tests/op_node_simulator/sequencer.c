@@ -201,6 +201,14 @@ static void schedule(struct sequencer *q)
         set_timer(q, SEQ_BACKOFF, HELD_LOOK_MS);
         return;
     }
+    /* A block that is begun before its time can miss the L1 block that derivation takes as its origin. op-node does
+     * miss some, but replaces them only after a second window, which takes seconds here instead of hours. */
+    uint64_t slot_ms = next_slot_ms(q->s, choose_parent(q->s)), begin_ms = clock_wall_ms();
+    if (q->s->recover_mode && !has_built(q) && slot_ms > begin_ms) {
+        drop_built(q);
+        set_timer(q, SEQ_BACKOFF, slot_ms - begin_ms);
+        return;
+    }
     if (!build(q)) {
         set_timer(q, SEQ_BACKOFF, BACKOFF_MS);
         return;

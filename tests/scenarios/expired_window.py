@@ -33,11 +33,11 @@ def wait_rewind(s):
     return int(time.time() * 1000)
 
 
-def expect_blocks_stay(s, since_ms):
+def expect_blocks_stay(s, since_ms, count=12):
     """Waits until L1 has derived the first blocks that were acknowledged since then."""
     first = cl.wait_for(lambda: s.c.journal_events("acknowledged", since_ms), 30, "a block", 0.1)[0]["number"]
     node = s.c.wait_sequencer()
-    cl.wait_for(lambda: node.node_call("optimism_syncStatus")["safe_l2"]["number"] > first + 12, 60, "safe blocks", 0.2)
+    cl.wait_for(lambda: node.node_call("optimism_syncStatus")["safe_l2"]["number"] > first + count, 60, "derivation")
     for event in s.c.journal_events("acknowledged", since_ms):
         block = cl.rpc(node.el_port, "eth_getBlockByNumber", hex(event["number"]), False)
         assert block and block["hash"] == event["hash"], f"block {event['number']} was acknowledged and replaced"
@@ -57,7 +57,7 @@ def expect_start_in_recover_mode(s, node):
 def an_expired_window_ends_by_itself(s):
     """The first rewind is the only one. A mode that an operator has set on another node stays on."""
     stop_batcher(s)
-    expect_blocks_stay(s, wait_rewind(s))
+    expect_blocks_stay(s, wait_rewind(s), count=40)
     lead = s.c.wait_sequencer()
     assert all(modes(lead))
     bystander = next(n for n in s.others(lead) if not modes(n))
