@@ -39,7 +39,9 @@ void node_wire(struct node *n)
                                   .exit = exit_worker};
     n->commits.rewind = &n->rewind;
     n->commits.last_blocks = &n->last_blocks;
-    n->commits.shadow = n->halts.shadow = &n->shadow;
+    n->halts.outside.shadow = n->commits.shadow = n->halts.shadow = &n->shadow;
+    n->halts.outside.rewind = &n->rewind;
+    n->halts.superseded = &n->superseded;
     n->rewind.acknowledgements = &n->commits.acknowledgements;
     n->member_changes.last_blocks = &n->last_blocks;
     n->backfill.rewind = &n->rewind;

@@ -85,6 +85,7 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     completed.applied_index = core_view(&n->core).applied_index;
     completed.shadow = n->shadow.report;
     halt_superseded_on_status_report(&n->core, &n->superseded, &completed);
+    outside_watch_on_status_report(&n->core, &n->halts.outside, &completed);
     peers_set_status_report(n->core.peers, &completed);
     note_peer_disks(n, clock_mono_ms());
     commit_on_status_report(&n->commits, report);
@@ -93,5 +94,6 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     election_preference_update(&n->core, report);
     leader_view_build(&n->core, &view);
     move_head_review(&n->core, &n->rewind, &view, clock_mono_ms());
+    outside_watch_review(&n->core, &n->halts.outside);
     orders_review_reports(&n->core, &n->halts);
 }

@@ -29,10 +29,15 @@ struct control {
     uint64_t paused_go_ids[CLUSTER_SERVERS_MAX];
 };
 
+/* This mark uses a field that 0.6.0 stores and copies without looking at it, so a halt needs no new feature level, and
+ * does not prevent a rollback. A halt that 0.6.0 has written lacks the mark, and so keeps withholding. */
+#define ORDERS_POST_BLOCKS UINT64_MAX
+
 struct orders {
     uint64_t serial; /* The number of orders entries so far. */
     struct halt halt;
-    /* In a halt by pausing, the Raft IDs of the members that had not been resumed when the halt was written. */
+    /* In a halt by pausing, the Raft IDs of the members that had not been resumed when the halt was written.
+     * In any halt, the last slot is ORDERS_POST_BLOCKS unless the halt withholds its blocks. */
     uint64_t unresumed_ids[CLUSTER_SERVERS_MAX];
     /* The names of the drained members, with "" in unused slots. Names are used because a member that loses its disk
      * gets a new Raft ID, but keeps its name. */
@@ -56,6 +61,12 @@ void orders_enter_phase(struct orders *o, enum control_phase phase, const struct
 bool orders_set_paused_go(struct orders *o, const uint64_t ids[CLUSTER_SERVERS_MAX]);
 /* Replaces the list of replicas with that of `wanted`, and returns whether that has changed the orders. */
 bool orders_set_replicas(struct orders *o, const struct orders *wanted);
+/* Returns whether op-batcher may load the unsafe blocks during the halt. */
+bool orders_post_blocks(const struct orders *o);
+/* Sets that for the halt which orders_apply() has just begun. */
+void orders_begin_posting(struct orders *o);
+/* Sets that for a halt that is in force, and returns whether that has changed the orders. */
+bool orders_set_posting(struct orders *o, bool is_posting);
 bool orders_list_replica(const struct orders *o, const char *name);
 bool orders_is_drained(const struct orders *o, const char *name);
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name);

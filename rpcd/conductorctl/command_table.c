@@ -108,10 +108,13 @@ const struct command command_table[] = {
      .summary = "halt block production until resume",
      .description = "Records a halt in the Raft log, waits until no sequencer is running, and prints the last block. "
                     "The halt survives restarts and failovers. It requires a quorum, and feature level 4 on every "
-                    "member. Exits with 1 if a member that was sequencing is unreachable.",
+                    "member. Exits with 1 if a member that was sequencing is unreachable. op-batcher keeps posting the "
+                    "last blocks, unless you add `--withhold`.",
      .risks = "No block is committed until you run `resume`. A halt stops neither derivation from L1 nor an op-node "
-              "that bypasses its conductor.",
-     .examples = "conductorctl halt --reason \"bridge exploit\"", .manual = "emergencies.md#halt-the-chain"},
+              "that bypasses its conductor. Withheld blocks are replaced when the sequencing window ends.",
+     .examples = "conductorctl halt --reason maintenance\n"
+                 "conductorctl halt --withhold --reason \"bridge exploit\"",
+     .manual = "emergencies.md#halt-the-chain"},
     {"pause", "", 0, 0, 0, METHOD_PAUSE, ctl_pause, .task = TASK_MAINTENANCE,
      .summary = "suspend automatic control of the sequencer",
      .description =
@@ -125,10 +128,11 @@ const struct command command_table[] = {
      .examples = "conductorctl pause seq-2\n"
                  "conductorctl pause --all",
      .manual = "concepts.md#drain-pause-stop-and-halt"},
-    {"unpause", "", 0, 0, 0, METHOD_RESUME, ctl_unpause, .task = TASK_MAINTENANCE,
+    {"unpause", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_unpause, .task = TASK_MAINTENANCE,
      .summary = "end the pause of this node, but no ordered halt",
      .description = "Ends the pause of this conductor, including the initial pause of a new cluster, and a halt by "
-                    "pausing. A halt that `halt` has ordered stays in force.",
+                    "pausing. A halt that `halt` has ordered stays in force. The command is refused while a member has "
+                    "blocks from outside the cluster that no quorum has.",
      .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads.",
      .examples = "conductorctl unpause seq-2\n"
                  "conductorctl unpause --all",
@@ -136,10 +140,10 @@ const struct command command_table[] = {
     {"resume", "", 0, 0, COMMAND_CONFIRMS_ITSELF, METHOD_RESUME, ctl_resume, .task = TASK_EMERGENCY,
      .summary = "end a halt of the chain and the pause of this node",
      .description = "Ends a halt of the chain, and ends the pause of this conductor, including the initial pause of a "
-                    "new cluster. Exits with 1 if no voter may sequence after the halt.",
+                    "new cluster. It is refused if another sequencer or cluster has continued the chain. Exits with 1 "
+                    "if no voter may sequence after the halt.",
      .risks = "It ends a halt for the whole cluster, even with `--node`, which asks first on a terminal. To end only a "
-              "pause, use "
-              "`unpause`. Resuming a superseded cluster forks the chain, so the command names the fork and asks twice.",
+              "pause, use `unpause`. With `--force`, it can fork the chain.",
      .examples = "conductorctl resume\n"
                  "conductorctl resume --all",
      .manual = "concepts.md#drain-pause-stop-and-halt"},
@@ -147,7 +151,8 @@ const struct command command_table[] = {
      .summary = "exclude a member from leadership for maintenance",
      .description =
          "Transfers leadership away from member NAME, and keeps it from sequencing until `undrain`. The member still "
-         "votes and replicates blocks. The drain is stored in the Raft log, so it survives restarts.",
+         "votes and replicates blocks. The drain is stored in the Raft log, so it survives restarts. It is refused if "
+         "the chain would stop without the member.",
      .risks = "A drained member does not take over even if the chain stalls.", .examples = "conductorctl drain seq-3",
      .manual = "everyday.md#node-maintenance"},
     {"undrain", "NAME", 1, 1, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_COUNT, ctl_undrain,

@@ -42,22 +42,24 @@ struct ctl_suspect {
 /* The parsed command line. */
 struct ctl_request {
     bool is_help, is_version, is_json, is_follow, is_watch, is_ready, is_leading, is_publishing, is_all, is_rolling;
-    bool is_yes;                         /* --yes skips the confirmation prompts. */
-    bool is_verbose;                     /* --verbose shows on a terminal what a pipe always gets. */
-    bool is_if_healthy;                  /* transfer NAME does nothing unless NAME is as healthy as the leader. */
-    bool is_forced;                      /* --force skips the command's safety checks. */
-    bool is_abort;                       /* --abort makes migrate go back to the old sequencer. */
-    const char *node_rpc;                /* The address of --node-rpc, or NULL. */
-    bool is_dry_run;                     /* --dry-run only shows what the command would discard. */
-    const char *rpc;                     /* The URL or Unix socket of the conductor to call: --rpc or its default. */
-    char rpc_text[CTL_RPC_SIZE];         /* Storage for `rpc`. */
-    bool is_rpc_given;                   /* Whether `rpc` comes from --rpc instead of a default. */
-    bool is_reached;                     /* Whether the conductor at `rpc` has answered. */
-    const char *ca;                      /* The file of --ca, or NULL. */
-    const char *node;                    /* The member to forward calls to, or NULL for the conductor at `rpc`. */
-    bool is_node_given;                  /* Whether --node was given, even if it names the conductor at `rpc`. */
-    bool is_for_leader;                  /* Whether ctl_resolve_target must set `node` to the leader. */
-    char leader[CTL_NAME_SIZE];          /* Storage for `node` when it names the leader. */
+    bool is_yes;        /* --yes skips the confirmation prompts. */
+    bool is_verbose;    /* --verbose shows on a terminal what a pipe always gets. */
+    bool is_if_healthy; /* transfer NAME does nothing unless NAME is as healthy as the leader. */
+    bool is_forced;     /* --force skips the command's safety checks. */
+    bool is_abort;      /* --abort makes migrate go back to the old sequencer. */
+    bool is_withholding,
+        is_posting;              /* halt --withhold keeps the unsafe blocks from op-batcher, and --post ends that. */
+    const char *node_rpc;        /* The address of --node-rpc, or NULL. */
+    bool is_dry_run;             /* --dry-run only shows what the command would discard. */
+    const char *rpc;             /* The URL or Unix socket of the conductor to call: --rpc or its default. */
+    char rpc_text[CTL_RPC_SIZE]; /* Storage for `rpc`. */
+    bool is_rpc_given;           /* Whether `rpc` comes from --rpc instead of a default. */
+    bool is_reached;             /* Whether the conductor at `rpc` has answered. */
+    const char *ca;              /* The file of --ca, or NULL. */
+    const char *node;            /* The member to forward calls to, or NULL for the conductor at `rpc`. */
+    bool is_node_given;          /* Whether --node was given, even if it names the conductor at `rpc`. */
+    bool is_for_leader;          /* Whether ctl_resolve_target must set `node` to the leader. */
+    char leader[CTL_NAME_SIZE];  /* Storage for `node` when it names the leader. */
     char head_number[24], head_hash[72]; /* The block that ctl_resolve_head picks for `adopt-head majority`. */
     const char *version;                 /* The version of conductorctl. */
     const char *reason;                  /* The halt's --reason, or NULL. */

@@ -9,9 +9,10 @@
 
 #define METHOD_NOT_FOUND (-32601)
 
-bool batches_are_held_back(const struct conductor_status *s)
+bool batches_wait_in_halt(const struct conductor_status *s)
 {
-    return s->window.unsafe_blocks > 0 && !s->window.has_expired && conductor_status_find_sequencer(s) == NULL;
+    return s->halt.kind != HALT_NONE && s->window.unsafe_blocks > 0 && !s->window.has_expired &&
+           conductor_status_find_sequencer(s) == NULL && !s->halt.is_superseded && !s->outside_head.block.is_known;
 }
 
 void batches_describe_unposted(const struct conductor_status *s, char *buf, size_t size)
@@ -35,12 +36,15 @@ void batches_describe_unposted(const struct conductor_status *s, char *buf, size
 
 void batches_describe_posting(const struct conductor_status *s, char *buf, size_t size)
 {
-    phrase_add(
-        buf, size,
-        "op-batcher loads no blocks while no sequencer is active, but may still post some that it has loaded: stop "
-        "it if they must not reach L1. To post them all, restart it with only the URL of the leader%s%s%s in "
-        "--l2-eth-rpc and --rollup-rpc, and restore the list before the chain continues",
-        s->has_leader ? ", " : "", s->leader_id, s->has_leader ? "," : "");
+    if (s->halt.withholds)
+        phrase_add(buf, size,
+                   "op-batcher cannot load them, because the halt withholds them. It may still post those that it has "
+                   "already loaded: "
+                   "stop it if none may reach L1. To let it load them: conductorctl halt --post");
+    else
+        phrase_add(buf, size,
+                   "op-batcher can still load them, so keep it running until they are safe. To keep them from L1: "
+                   "conductorctl halt --withhold");
 }
 
 static void report_closing(struct doctor_report *r, const struct conductor_status *s, enum doctor_severity severity)
@@ -49,7 +53,7 @@ static void report_closing(struct doctor_report *r, const struct conductor_statu
     phrase_add(text, sizeof text, "the sequencing window is closing, with %" PRIu64 " of %" PRIu64 " L1 blocks used: ",
                min_u64(s->window.used, s->window.size), s->window.size);
     batches_describe_unposted(s, text, sizeof text);
-    if (batches_are_held_back(s) && expected_no_blocks(s))
+    if (batches_wait_in_halt(s) && s->halt.withholds)
         batches_describe_posting(s, fix, sizeof fix);
     else
         phrase_add(fix, sizeof fix,

@@ -4,6 +4,7 @@
 #include "rpcd/findings/findings.h"
 #include "rpcd/status_reader/phrase.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #define TO_CONTINUE(command) "when the chain may continue, run conductorctl " command " on any node"
@@ -25,7 +26,7 @@ static void report_standstill(struct doctor_report *r, const struct conductor_st
     char text[DOCTOR_TEXT_SIZE] = "", fix[DOCTOR_FIX_SIZE] = "";
     phrase_add(text, sizeof text, "the chain is halted%s%s", since, cause);
     phrase_add(fix, sizeof fix, "%s", command);
-    if (batches_are_held_back(s)) {
+    if (batches_wait_in_halt(s)) {
         phrase_add(text, sizeof text, ". ");
         batches_describe_unposted(s, text, sizeof text);
         phrase_add(fix, sizeof fix, ". ");
@@ -48,11 +49,12 @@ static void report_halt(struct doctor_report *r, const struct conductor_status *
         report_standstill(r, s, since, ": the conductors were paused, and no sequencer runs",
                           TO_CONTINUE("unpause --all"));
     else if (expected_blocks_despite_halt(s))
-        doctor_add(r, DOCTOR_WARNING, FINDING_HALTED,
-                   "do not resume while that sequencer can run, or the chain may fork. If the chain has gone back to a "
-                   "single sequencer, disable this conductor",
-                   "this cluster is halted%s, but a sequencer outside it has continued the chain%s%s", since,
-                   reason[0] != '\0' ? ". The halt's reason: " : "", reason);
+        doctor_add(
+            r, DOCTOR_WARNING, FINDING_HALTED,
+            "if the chain has gone back to a single sequencer, disable this conductor. Only if that sequencer has "
+            "stopped for good, run conductorctl resume --force",
+            "this cluster is halted%s, but a sequencer outside it has continued the chain%s%s", since,
+            reason[0] != '\0' ? ". The halt's reason: " : "", reason);
     else
         report_standstill(r, s, since, order, TO_CONTINUE("resume"));
 }
@@ -84,12 +86,31 @@ static void check_pauses(struct doctor_report *r, const struct conductor_status 
                    "every voter that could sequence is paused, and no sequencer runs");
 }
 
+/* The cluster adopts the blocks by itself once a quorum has them, and an ordered halt has its own finding. */
+static void check_outside_head(struct doctor_report *r, const struct conductor_status *s)
+{
+    const struct status_block *head = &s->outside_head.block;
+    char fix[DOCTOR_FIX_SIZE];
+    if (!head->is_known || s->outside_head.has_quorum || s->halt.kind == HALT_ORDERED ||
+        conductor_status_find_sequencer(s) != NULL)
+        return;
+    snprintf(fix, sizeof fix,
+             "let the other op-nodes catch up, or transfer leadership to %.64s and run conductorctl adopt-head %" PRIu64
+             " %s. To give up those blocks instead, run conductorctl unpause --force",
+             s->outside_head.member, head->number, head->hash);
+    doctor_add(r, DOCTOR_ERROR, FINDING_OUTSIDE_BLOCKS, fix,
+               "%s has blocks up to %" PRIu64 " that were built outside this cluster, and no quorum has them. No "
+               "sequencer starts, because it would replace them",
+               s->outside_head.member, head->number);
+}
+
 void doctor_check_halt(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->halt.kind != HALT_NONE && !s->halt.is_superseded)
         report_halt(r, s);
     else if (s->halt.kind == HALT_NONE && s->shadow.mode == SHADOW_OFF)
         check_pauses(r, s);
+    check_outside_head(r, s);
     FOR_EACH_MEMBER (m, s)
         if (m->is_drained)
             report_drain(r, s, m);

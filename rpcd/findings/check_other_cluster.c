@@ -38,6 +38,20 @@ static void report_single_sequencer(struct doctor_report *r, const struct member
                m->id);
 }
 
+static void report_stopped_sequencer(struct doctor_report *r, const struct member_status *m)
+{
+    char fix[DOCTOR_FIX_SIZE];
+    snprintf(
+        fix, sizeof fix,
+        "on %s, run conductorctl migrate to let the cluster continue the chain, or conductorctl migrate --abort to "
+        "start that sequencer again",
+        m->id);
+    doctor_add(r, DOCTOR_ERROR, FINDING_FIRST_BLOCK_WAITING, fix,
+               "the op-node of %s has no conductor, and is stopped. The cluster does not take over without an order, "
+               "because that op-node may sequence again",
+               m->id);
+}
+
 static void check_vetoes(struct doctor_report *r, const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s) {
@@ -46,8 +60,12 @@ static void check_vetoes(struct doctor_report *r, const struct conductor_status 
             return;
         }
         const bool is_unseen = !m->is_current || (m->failing & HEALTH_BIT(HEALTH_NODE_UNREACHABLE)) != 0;
-        if (m->veto == VETO_SINGLE_SEQUENCER && is_unseen && !s->consensus_head.is_known)
+        if (m->veto != VETO_SINGLE_SEQUENCER || s->consensus_head.is_known)
+            continue;
+        if (is_unseen)
             report_single_sequencer(r, m);
+        else if (conductor_status_find_sequencer(s) == NULL)
+            report_stopped_sequencer(r, m);
     }
 }
 
@@ -55,7 +73,7 @@ void doctor_check_other_cluster(struct doctor_report *r, const struct conductor_
 {
     if (s->halt.is_superseded)
         doctor_add(r, DOCTOR_ERROR, FINDING_SUPERSEDED,
-                   "do not resume before you have compared the heads with an RPC node. If users have the other "
+                   "compare the heads with an RPC node. If users have the other "
                    "cluster's blocks, " JOIN_OTHER_CLUSTER ": see " LOST_MACHINES,
                    "this cluster is superseded, and has halted. %s", s->halt.reason);
     else if (s->other_cluster.id[0] != '\0')

@@ -84,6 +84,8 @@ static void check_wait(struct doctor_report *r, const struct conductor_status *s
         return; /* The finding "halted" or "drained" already explains the wait. */
     if (s->wait == WAIT_OTHER_SEQUENCER && s->readiness == READY_SPLIT_BRAIN)
         return; /* The finding "split_brain" already explains the wait, and has the right fix. */
+    if (s->wait == WAIT_ADOPTION && s->outside_head.block.is_known && !s->outside_head.has_quorum)
+        return; /* The finding "outside_blocks" does. */
     if (s->wait == WAIT_EVIDENCE && s->last_good.is_known && client_has(s->client.kind, QUIRK_KEEPS_ORPHANED))
         return; /* The finding "client_on_orphaned_blocks" does, and waiting would not help. */
     if (expected_other_conductor(s))

@@ -41,10 +41,7 @@ bool expected_other_conductor(const struct conductor_status *s)
 
 bool expected_blocks_despite_halt(const struct conductor_status *s)
 {
-    /* kona-node can be a block or two ahead after the commits that the halt has rejected. */
-    return s->halt.kind == HALT_ORDERED && s->consensus_head.is_known &&
-           s->node_head.number > s->consensus_head.number + 2 &&
-           s->node_head.number > max_u64(s->safe_head.number, s->self->derived_number);
+    return s->halt.kind == HALT_ORDERED && s->outside_head.block.is_known;
 }
 
 static bool has_stale_unsafe_head(const struct member_status *m)

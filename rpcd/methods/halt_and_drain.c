@@ -60,6 +60,13 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     rpc_reply_outcome(ctx, result.rc, result.text);
 }
 
+static enum withholding read_withholding(const struct rpc_call *call)
+{
+    if (call->args.count < 2 || json_span_is(call->args.value[1], "null"))
+        return WITHHOLDING_UNCHANGED;
+    return rpc_arg_flag(call, 1) ? WITHHOLDING_ON : WITHHOLDING_OFF;
+}
+
 void submit_order(struct rpc_call *call)
 {
     static const enum order_verb verbs[METHOD_COUNT] = {
@@ -67,9 +74,11 @@ void submit_order(struct rpc_call *call)
         [METHOD_DRAIN] = ORDER_VERB_DRAIN,         [METHOD_UNDRAIN] = ORDER_VERB_UNDRAIN,
         [METHOD_TAKE_OVER] = ORDER_VERB_TAKE_OVER, [METHOD_HAND_BACK] = ORDER_VERB_HAND_BACK};
     const uint64_t deadline_ns = clock_mono_ns() + TIMEOUT_NS;
-    struct msg_order m = {.order.verb = verbs[call->msg.method->id],
-                          .is_forced = rpc_arg_flag(call, call->msg.method->id == METHOD_HAND_BACK ? 0 : 1),
-                          .deadline_mono_ns = deadline_ns - MARGIN_NS};
+    struct msg_order m = {.order.verb = verbs[call->msg.method->id], .deadline_mono_ns = deadline_ns - MARGIN_NS};
+    if (m.order.verb == ORDER_VERB_HALT)
+        m.withholding = read_withholding(call);
+    else
+        m.is_forced = rpc_arg_flag(call, m.order.verb == ORDER_VERB_DRAIN ? 1 : 0);
     char text[TEXT_MAX_BYTES] = "";
     const bool names_member = m.order.verb == ORDER_VERB_DRAIN || m.order.verb == ORDER_VERB_UNDRAIN;
     if (names_member && !read_member_argument(call, 0, text))

@@ -3,6 +3,7 @@
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
+#include "rpcd/status/batcher_access.h"
 #include "shared/base/err.h"
 
 #include <ctype.h>
@@ -13,6 +14,7 @@
 #define PROXY_TIMEOUT_MS 10000
 
 static const char not_leader[] = "refusing to proxy request to non-leader sequencer";
+static const char withheld[] = "the chain is halted, and withholds the blocks that are not safe yet";
 
 /* The maximum bit lengths of the hex arguments. BLOCK_BITS is 63 because the Go op-conductor parses block numbers as
  * int64. */
@@ -93,11 +95,36 @@ static bool check_args(struct rpc_call *call)
     return problem == NULL;
 }
 
-/* Returns whether the call must be refused because this node does not lead. Only the leader proxies read methods,
- * because clients such as op-batcher use them to find the active sequencer. */
-static bool must_refuse_as_non_leader(const struct rpc_call *call)
+static bool stands_in_for_sequencer(const struct status *s)
 {
-    return call->msg.method->access == ACCESS_READ && !status_answers_leader(&call->app->status);
+    struct page_consensus consensus;
+    return status_read_consensus(s, &consensus) && batcher_access_stands_in(&consensus, s->config->server_id);
+}
+
+/* A halt does not end when consensus hangs or restarts, so the age of its page does not matter. */
+static bool asks_for_withheld_block(const struct rpc_call *call)
+{
+    const struct status *s = &call->app->status;
+    const struct json_span block = call->args.value[0];
+    struct page_consensus consensus;
+    if (call->msg.method->id != METHOD_BLOCK_BY_NUMBER || !status_read_consensus_any_age(s, &consensus))
+        return false;
+    const uint64_t last = batcher_access_last_block(&consensus, s->config->server_id);
+    if (is_tag(block))
+        return last != UINT64_MAX && (json_span_is(block, "\"latest\"") || json_span_is(block, "\"pending\""));
+    return strtoull(block.at + 1, NULL, 16) > last; /* check_args() has found a hex number before the quote. */
+}
+
+/* Returns why the call must be refused, or NULL. Only the leader proxies read methods, because clients such as
+ * op-batcher use them to find the active sequencer. */
+static const char *find_refusal(const struct rpc_call *call)
+{
+    const struct status *s = &call->app->status;
+    if (call->msg.method->access != ACCESS_READ)
+        return NULL;
+    if (!status_answers_leader(s) && !stands_in_for_sequencer(s))
+        return not_leader;
+    return asks_for_withheld_block(call) ? withheld : NULL;
 }
 
 /* An answer from op-node or the execution client that has yet to be relayed to the caller. */
@@ -129,6 +156,8 @@ static void note_miner_answer(const struct answer *a)
 static void reply_answer(void *ctx)
 {
     struct answer *a = ctx;
+    /* This node may have lost leadership, or the chain may have been halted, while the call was in progress. */
+    const char *refusal = find_refusal(a->call);
     if (a->rc >= 0 && a->call->msg.method->id == METHOD_SET_MAX_DA_SIZE)
         note_miner_answer(a);
     if (a->rc < 0)
@@ -136,8 +165,8 @@ static void reply_answer(void *ctx)
                         a->status / 100 == 2 ? "answer is not JSON-RPC" : "from the upstream");
     else if (a->error.len > 0)
         rpc_reply_error_json(a->call, a->error.at, a->error.len);
-    else if (must_refuse_as_non_leader(a->call)) /* This node lost leadership while the call was in progress. */
-        rpc_reply_error(a->call, JSONRPC_SERVER, "%s", not_leader);
+    else if (refusal != NULL)
+        rpc_reply_error(a->call, JSONRPC_SERVER, "%s", refusal);
     else
         rpc_reply_buffer(a->call, a->body, a->result);
     http_buffer_unref(a->body);
@@ -169,8 +198,9 @@ static void forward(struct rpc_call *call, const char *url)
     size_t len = 0;
     if (!check_args(call))
         return;
-    if (must_refuse_as_non_leader(call)) {
-        rpc_reply_error(call, JSONRPC_SERVER, "%s", not_leader);
+    const char *refusal = find_refusal(call);
+    if (refusal != NULL) {
+        rpc_reply_error(call, JSONRPC_SERVER, "%s", refusal);
         return;
     }
     /* Only a witness has no URL to proxy to. It must not answer "method not found" (-32601), because op-batcher exits
@@ -207,7 +237,9 @@ void ask_sequencer_active(struct rpc_call *call)
     struct page_health health;
     const bool must_spare_client =
         status_read_health(&call->app->status, &health) && health.last.client.may_restart_reset != 0;
-    if (must_spare_client && !must_refuse_as_non_leader(call))
+    if (stands_in_for_sequencer(&call->app->status))
+        rpc_reply_bool(call, true);
+    else if (must_spare_client && find_refusal(call) == NULL)
         rpc_reply_bool(call, health.last.sequencer_active == NODE_YES);
     else
         ask_node(call);

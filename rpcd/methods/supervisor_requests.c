@@ -24,6 +24,8 @@ static const struct admin_row {
     [METHOD_OVERRIDE_LEADER] = {ADMIN_OVERRIDE, SWITCH_TIMEOUT_MS, "timeout to override leader"},
     [METHOD_TRANSFER_LEADER] = {ADMIN_TRANSFER, LONG_TIMEOUT_MS, "leadership transfer timeout"},
     [METHOD_TRANSFER_LEADER_TO] = {ADMIN_TRANSFER_TO, LONG_TIMEOUT_MS, "leadership transfer timeout"},
+    [METHOD_MIGRATE] = {ADMIN_MIGRATE, SWITCH_TIMEOUT_MS, "timeout to order the migration"},
+    [METHOD_ABORT_MIGRATION] = {ADMIN_ABORT_MIGRATION, SWITCH_TIMEOUT_MS, "timeout to abort the migration"},
     [METHOD_START_NODE] = {ADMIN_NODE_START, LONG_TIMEOUT_MS, "timeout to start op-node"},
     [METHOD_STOP_NODE] = {ADMIN_NODE_STOP, LONG_TIMEOUT_MS, "timeout to stop op-node"},
     [METHOD_RESTART_NODE] = {ADMIN_NODE_RESTART, LONG_TIMEOUT_MS, "timeout to restart op-node"},
@@ -54,7 +56,9 @@ void ask_supervisor(struct rpc_call *call)
     memcpy(admin.command, call->command, sizeof admin.command);
     /* Some clients call conductor_overrideLeader without parameters to turn the override on. */
     admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
-    if (call->args.count > 0 && row->verb != ADMIN_OVERRIDE && !read_member_argument(call, 0, admin.id))
+    if (row->verb == ADMIN_MIGRATE)
+        (void)rpc_arg_u64(call, 0, &admin.elapsed_ms);
+    if (call->msg.method->params[0] == 's' && !read_member_argument(call, 0, admin.id))
         return;
     if (call->args.count > 1 && !rpc_arg_string(call, 1, admin.addr, sizeof admin.addr))
         return;

@@ -37,16 +37,18 @@ enum method_kind {
     X(ON_MEMBER, "conductor_onMember", "ss?j", KIND_OWN, READ, run_on_member)                                          \
     X(OVERRIDE_LEADER, "conductor_overrideLeader", "?b", KIND_OWN, OPERATE, ask_supervisor)                            \
     X(PAUSE, "conductor_pause", "", KIND_OWN, OPERATE, ask_supervisor)                                                 \
-    X(RESUME, "conductor_resume", "", KIND_OWN, OPERATE, ask_supervisor)                                               \
+    X(RESUME, "conductor_resume", "?b", KIND_OWN, OPERATE, ask_supervisor)                                             \
     X(STOP, "conductor_stop", "", KIND_OWN, OPERATE, ask_supervisor)                                                   \
     X(TRANSFER_LEADER, "conductor_transferLeader", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
     X(TRANSFER_LEADER_TO, "conductor_transferLeaderToServer", "ss", KIND_LEADER, OPERATE, ask_supervisor)              \
-    X(HALT, "conductor_halt", "?s", KIND_LEADER, OPERATE, submit_order)                                                \
-    X(END_HALT, "conductor_endHalt", "", KIND_LEADER, OPERATE, submit_order)                                           \
+    X(HALT, "conductor_halt", "?sb", KIND_LEADER, OPERATE, submit_order)                                               \
+    X(END_HALT, "conductor_endHalt", "?b", KIND_LEADER, OPERATE, submit_order)                                         \
     X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, submit_order)                                             \
     X(UNDRAIN, "conductor_undrain", "s", KIND_LEADER, OPERATE, submit_order)                                           \
     X(TAKE_OVER, "conductor_takeOver", "", KIND_LEADER, OPERATE, switch_control)                                       \
     X(HAND_BACK, "conductor_handBack", "?b", KIND_LEADER, OPERATE, switch_control)                                     \
+    X(MIGRATE, "conductor_migrate", "?u", KIND_OWN, OPERATE, ask_supervisor)                                           \
+    X(ABORT_MIGRATION, "conductor_abortMigration", "", KIND_OWN, OPERATE, ask_supervisor)                              \
     X(START_NODE, "conductor_startNode", "", KIND_OWN, OPERATE, ask_supervisor)                                        \
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \

@@ -91,6 +91,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
     END(ret->halt.by);
     END(ret->halt.reason);
     END(ret->other_cluster.name);
+    END(ret->outside_head.member);
     END(ret->cancelled_switch);
     ret->leader_ready = leader_answer_has_lease(ret, clock_mono_ms());
     if (ret->server_count > CLUSTER_SERVERS_MAX)
@@ -126,6 +127,13 @@ const struct halt *status_read_halt(const struct status *s)
         is_known = true;
     }
     return is_known ? &last_read : NULL;
+}
+
+bool status_withholds_blocks(const struct status *s)
+{
+    struct page_consensus consensus;
+    return read_page(s->pages[ROLE_CONSENSUS], &consensus, offsetof(struct page_consensus, halt)) &&
+           consensus.withholds_blocks != 0;
 }
 
 struct shadow_state status_read_shadow(const struct status *s)

@@ -63,6 +63,8 @@ void status_read_relay(const struct status *s, const struct page_supervisor *sup
 /* Returns the halt state that consensus published last, however long ago, because a halt does not end when that process
  * hangs or restarts. Returns NULL if consensus has not read its log yet. */
 const struct halt *status_read_halt(const struct status *s);
+/* Returns whether that halt keeps the unsafe blocks from op-batcher. */
+bool status_withholds_blocks(const struct status *s);
 /* Returns the shadow state that consensus published last, however long ago. A node must keep forwarding while that
  * process restarts, which is safe because no takeover completes without it. Until consensus has read its log, a node
  * with --shadow.go-rpc holds commits. */

@@ -336,7 +336,7 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     put_servers(o, p);
 }
 
-static void put_orders(struct text *o, const struct page_consensus *p, const struct halt *h)
+static void put_orders(struct text *o, const struct page_consensus *p, const struct halt *h, bool withholds)
 {
     const char *comma = "";
     text_put(o, ",\"drained\":[");
@@ -356,7 +356,21 @@ static void put_orders(struct text *o, const struct page_consensus *p, const str
     text_add_json(o, h->reason);
     text_put(o, ",\"by\":");
     text_add_json(o, h->by);
-    text_put(o, ",\"cause\":\"%s\"}", halt_is_of_superseded_cluster(h) ? "superseded" : "operator");
+    text_put(o, ",\"cause\":\"%s\",\"withholds\":%s}", halt_is_of_superseded_cluster(h) ? "superseded" : "operator",
+             bool_text(withholds));
+}
+
+static void put_outside_head(struct text *o, const struct outside_head *head)
+{
+    if (!outside_head_shows_sequencer(head)) {
+        text_put(o, ",\"outside_head\":null");
+        return;
+    }
+    text_put(o, ",\"outside_head\":{\"member\":");
+    text_add_json(o, head->member);
+    text_put(o, ",\"has_quorum\":%s,\"block\":", bool_text(head->has_quorum != 0));
+    put_block(o, true, &head->block);
+    text_put(o, "}");
 }
 
 static void put_other_cluster(struct text *o, const struct other_cluster_report *other)
@@ -404,7 +418,8 @@ void status_put_json(const struct status *s, struct text *out)
     text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);
     text_put(out, ",\"rpc_certificate_renewal_s\":%" PRIu64, s->rpc_certificate_renewal_s);
     failed_commits_put_json(&s->failed_commits, clock_mono_ms(), out);
-    put_orders(out, &consensus, halt);
+    put_orders(out, &consensus, halt, status_withholds_blocks(s));
+    put_outside_head(out, &consensus.outside_head);
     put_other_cluster(out, &consensus.other_cluster);
     outlook_put_cluster(out, &consensus, clock_wall_ms() / 1000);
     put_block_age(out, &consensus, &health);

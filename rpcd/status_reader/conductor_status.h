@@ -114,6 +114,7 @@ struct member_status {
 struct status_halt {
     enum halt_kind kind; /* HALT_NONE, HALT_ORDERED or HALT_PAUSED. */
     bool is_superseded;  /* No operator has ordered it: another cluster has superseded this one. */
+    bool withholds;      /* It keeps the unsafe blocks from op-batcher. */
     uint64_t wall_ms;
     const char *reason, *by;
 };
@@ -204,6 +205,11 @@ struct conductor_status {
         const char *id; /* The server that has answered for it, or "" if no other cluster is known. */
         uint64_t head_number;
     } other_cluster;
+    struct {
+        struct status_block block; /* The highest block that a member has from outside the cluster. */
+        const char *member;
+        bool has_quorum;
+    } outside_head;
     struct status_chain chain;
     struct status_block consensus_head, refused_block, majority_head, unproven, last_good;
     uint64_t head_unchanged_ms, safe_mark, finalized_mark, state_mismatches, commits, commits_failed, last_commit_us;

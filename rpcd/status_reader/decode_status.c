@@ -369,6 +369,11 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     /* A member with a release before 0.6.0 shows such a halt without its cause. */
     s->halt.is_superseded =
         strcmp(text(s, halt, "cause"), "superseded") == 0 || strcmp(s->halt.by, HALT_BY_SUPERSEDED) == 0;
+    s->halt.withholds = halt != NULL && !cJSON_IsFalse(field_get(halt, "withholds")); /* 0.6.0 always does. */
+    const cJSON *outside_head = object(s, json, "outside_head");
+    s->outside_head.block = block(s, outside_head, "block");
+    s->outside_head.member = member_name(s, outside_head, "member");
+    s->outside_head.has_quorum = flag(s, outside_head, "has_quorum");
     const cJSON *other_cluster = object(s, json, "other_cluster");
     s->other_cluster.id = member_name(s, other_cluster, "id");
     s->other_cluster.head_number = number(s, other_cluster, "head_number");

@@ -62,9 +62,17 @@ struct msg_member_result {
     char text[TEXT_SIZE];
 };
 
+/* Whether a halt keeps the unsafe blocks from op-batcher. */
+enum withholding {
+    WITHHOLDING_UNCHANGED, /* A halt that is in force stays as it is, and a new one withholds nothing. */
+    WITHHOLDING_ON,
+    WITHHOLDING_OFF,
+};
+
 struct msg_order {
     struct order_command order;
-    uint64_t is_forced; /* Drain the member even if no voter that may sequence would remain. */
+    uint64_t is_forced;   /* The caller accepts the loss for which the order would be refused. */
+    uint64_t withholding; /* For ORDER_VERB_HALT, an enum withholding. */
     uint64_t deadline_mono_ns;
 };
 

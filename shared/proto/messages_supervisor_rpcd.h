@@ -9,7 +9,7 @@
 
 enum admin_verb {
     ADMIN_PAUSE = 1,
-    ADMIN_RESUME,
+    ADMIN_RESUME, /* With msg_admin.flag, it also gives up the blocks from outside the cluster. */
     ADMIN_STOP,
     ADMIN_OVERRIDE,    /* Sets the leader override to msg_admin.flag. */
     ADMIN_TRANSFER,    /* Transfers leadership to the healthiest voter. */
@@ -17,12 +17,15 @@ enum admin_verb {
     ADMIN_NODE_START,
     ADMIN_NODE_STOP,
     ADMIN_NODE_RESTART,
-    ADMIN_RESTART_WORKER /* Restarts the worker whose role msg_admin.id names. */
+    ADMIN_RESTART_WORKER, /* Restarts the worker whose role msg_admin.id names. */
+    ADMIN_MIGRATE,        /* Lets the cluster succeed this node's single sequencer. */
+    ADMIN_ABORT_MIGRATION
 };
 
 struct msg_admin {
     uint32_t verb;
     uint32_t flag;
+    uint64_t elapsed_ms; /* For ADMIN_MIGRATE, how long ago the caller began this migration. */
     char id[SERVER_ID_SIZE];
     char addr[SERVER_ADDR_SIZE];
     char who[WHO_SIZE];

@@ -33,6 +33,9 @@ struct halt {
 /* The author of the halt of a superseded cluster, which no caller's description can equal. That halt has no kind of its
  * own, because releases before 0.6.0 must be able to read and obey it. */
 #define HALT_BY_SUPERSEDED "split-brain protection"
+#define SUPERSEDED_REFUSAL_TEXT                                                                                        \
+    "another cluster has superseded this one, so resuming it forks the chain (see conductorctl doctor). "              \
+    "If that cluster is stopped, and its blocks are to be replaced, use --force"
 
 enum order_verb {
     ORDER_VERB_NOOP,
@@ -55,7 +58,8 @@ struct order_command {
      * LEVEL_ORDERS. */
     uint64_t verb;
     char by[WHO_SIZE];
-    /* The reason for a halt, the name of the member to drain or undrain, or why a switch was cancelled. */
+    /* The reason for a halt, the loss that its forced end has accepted, the name of the member to drain or undrain, or
+     * why a switch was cancelled. */
     char text[HALT_REASON_SIZE];
 };
 

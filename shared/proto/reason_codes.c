@@ -88,6 +88,8 @@ enum reason_code reason_from_rc(int rc)
     case OC_EVERSION:
     case -ENOTSUP:
         return REASON_UNSUPPORTED;
+    case -ECANCELED:
+        return REASON_CANCELLED;
     default:
         return REASON_OTHER;
     }

@@ -15,6 +15,7 @@
     X(UNCONFIRMED, "unconfirmed")                                                                                      \
     X(IN_PROGRESS, "in_progress")                                                                                      \
     X(TIMEOUT, "timeout")                                                                                              \
+    X(CANCELLED, "cancelled")                                                                                          \
     X(NOT_FOUND, "not_found")                                                                                          \
     X(UNSUPPORTED, "unsupported")                                                                                      \
     X(FORBIDDEN, "forbidden")                                                                                          \

@@ -87,6 +87,7 @@ struct msg_status_report {
     struct split_brain_report split_brain;
     struct replication_report replication; /* Consensus sets this field. */
     struct outlook_report outlook;
+    struct outside_report outside;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

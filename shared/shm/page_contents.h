@@ -133,7 +133,9 @@ struct page_consensus {
     uint64_t is_ca_due_first;       /* It is a CA that is due then. */
     uint64_t tls_refused_total;     /* The connections of other conductors that were refused for a TLS reason. */
     uint64_t level, highest_level;  /* The cluster's feature level, and the highest one that this release supports. */
+    uint64_t withholds_blocks;      /* The halt keeps the unsafe blocks from op-batcher. */
     struct halt halt;
+    struct outside_head outside_head; /* According to the leader. */
     struct other_cluster_report other_cluster;
     /* A quorum is paused and no reachable voter can start a sequencer, as in a halt by pausing. Only a leader sets
      * this. */

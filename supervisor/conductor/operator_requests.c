@@ -13,6 +13,8 @@
 /* A request handler returns 0, a negative error code, or this value if the request is answered elsewhere. With an
  * error, the handler may also write a message to `ret_text`. */
 #define ANSWER_LATER 1
+/* How long after conductor_migrate the single sequencer may still run. */
+#define MIGRATION_STOP_MS 10000
 
 /* Answers a request. The supervisor's page is published first, so that an operator who has the answer sees the new
  * state. */
@@ -48,6 +50,27 @@ void operator_finish(struct conductor *c, uint32_t verb, uint64_t request_id, in
     default:
         reply(c, request_id, rc, text);
     }
+}
+
+/* ---- migration from a single sequencer ---- */
+
+static void order_migration(struct conductor *c, uint64_t stop_within_ms)
+{
+    c->facts.controls.migration_due_ns = c->facts.now_ns + stop_within_ms * MS_NS;
+    sequencer_request_check(&c->sequencer);
+}
+
+/* conductorctl migrate and migrate --abort both ask this conductor, which thereby decides between them. */
+static int request_migration(struct conductor *c, uint64_t elapsed_ms, char *ret_text)
+{
+    const struct facts *f = &c->facts;
+    const uint64_t aborted_ns = f->controls.migration_aborted_ns;
+    if (aborted_ns != 0 && (f->now_ns - aborted_ns) / MS_NS <= elapsed_ms) {
+        snprintf(ret_text, TEXT_SIZE, "conductorctl migrate --abort has cancelled this migration");
+        return -ECANCELED;
+    }
+    order_migration(c, MIGRATION_STOP_MS);
+    return 0;
 }
 
 /* ---- pause and resume ---- */
@@ -118,6 +141,14 @@ static void apply_fence_pause(struct conductor *c)
 
 static void answer_resumes(struct conductor *c)
 {
+    if (fence_resume_risks_blocks(&c->facts)) {
+        char refusal[TEXT_SIZE];
+        outside_head_describe_refusal(&c->facts.cluster.view.outside_head, refusal);
+        /* The last of those blocks may be on their way to the other op-nodes. */
+        if (c->facts.now_ns >= c->pending_resumes.asked_ns + LIMIT_RESPONSE_MS * MS_NS)
+            end_resumes(c, refusal);
+        return;
+    }
     const struct resume_answer answer = fence_answer_resume(&c->fence, &c->facts, c->pending_resumes.asked_ns);
     if (answer.is_pending)
         return;
@@ -125,6 +156,9 @@ static void answer_resumes(struct conductor *c)
         struct controls *controls = &c->facts.controls;
         resume_conductor(c);
         controls->pause_state = PAUSE_STATE_RESUMED;
+        /* To resume the host of a single sequencer that is stopped is an order to migrate. */
+        if (c->facts.node.lacks_conductor)
+            order_migration(c, 0);
         if (halt_is_by_pausing(controls->orders.halt))
             controls->resumed_halt_serial = controls->orders.halt_serial;
     }
@@ -170,15 +204,20 @@ void operator_on_time(struct conductor *c)
     apply_fence_pause(c);
     if (c->pending_resumes.count > 0)
         answer_resumes(c);
+    if (fence_has_migration_lapsed(&c->facts))
+        c->facts.controls.migration_due_ns = 0;
     pause_watch_update(&c->facts.pause_watch, &c->facts.cluster, c->facts.controls.pause_state, &c->facts.node);
 }
 
 /* ---- request handlers ---- */
 
-static int queue_resume(struct conductor *c, uint64_t request_id)
+static int queue_resume(struct conductor *c, uint64_t request_id, bool is_forced)
 {
+    const struct outside_head *outside = &c->facts.cluster.view.outside_head;
     if (c->pending_resumes.count == PENDING_RESUMES_MAX)
         return OC_EFULL;
+    if (is_forced && outside_head_exists(outside) && !facts_is_halted_by_order(&c->facts))
+        c->facts.controls.accepted_loss = outside_head_accept_loss(outside);
     if (c->pending_resumes.count == 0)
         c->pending_resumes.asked_ns = c->facts.now_ns;
     c->pending_resumes.ids[c->pending_resumes.count++] = request_id;
@@ -302,7 +341,7 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
         return pause_conductor(c);
     case ADMIN_RESUME:
         if (!f->controls.stopped)
-            return queue_resume(c, request_id);
+            return queue_resume(c, request_id, a->flag != 0);
         snprintf(ret_text, TEXT_SIZE, "%s",
                  f->opts->raft_replica ? "this replica was stopped: restart its service to let it replay blocks again"
                                        : "this conductor was stopped: restart its service to let it sequence again");
@@ -331,6 +370,12 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
         return control_node(c, a->verb, request_id, ret_text);
     case ADMIN_RESTART_WORKER:
         return restart_worker(c, a->id, request_id, ret_text);
+    case ADMIN_MIGRATE:
+        return request_migration(c, a->elapsed_ms, ret_text);
+    case ADMIN_ABORT_MIGRATION:
+        f->controls.migration_due_ns = 0;
+        f->controls.migration_aborted_ns = f->now_ns;
+        return 0;
     default:
         snprintf(ret_text, TEXT_SIZE, "unknown request");
         return -EINVAL;

@@ -426,11 +426,15 @@ void events_note_request(struct conductor *c, const struct msg_admin *a)
         [ADMIN_NODE_STOP] = "stop op-node",
         [ADMIN_NODE_RESTART] = "restart op-node",
         [ADMIN_RESTART_WORKER] = "restart worker",
+        [ADMIN_MIGRATE] = "migrate",
+        [ADMIN_ABORT_MIGRATION] = "abort migration",
     };
     bool known = a->verb < sizeof names / sizeof names[0] && names[a->verb] != NULL;
     const char *params = a->id;
     if (a->verb == ADMIN_OVERRIDE)
         params = a->flag != 0 ? "on" : "off";
+    else if (a->verb == ADMIN_RESUME && a->flag != 0)
+        params = "force";
     struct event_record r = event_record_make(RECORDED_OPERATOR, known ? names[a->verb] : "unknown request", params);
 
     note_operator(c, &r, params, a->who, a->command);

@@ -310,7 +310,7 @@ static void add_sequencing_leader(void)
 static void make_operations(void)
 {
     char name[16];
-    for (enum admin_verb verb = ADMIN_PAUSE; verb <= ADMIN_RESTART_WORKER; verb++) {
+    for (enum admin_verb verb = ADMIN_PAUSE; verb <= ADMIN_ABORT_MIGRATION; verb++) {
         const struct msg_admin admin = {.verb = verb, .id = "b", .addr = "b:1"};
         const struct msg_node_result stopped = {.verb = NODE_CMD_STOP, .head = make_block(10, 1)};
         const struct msg_transfer_result handed_over = {.new_leader_id = "b"};

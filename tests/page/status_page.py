@@ -412,7 +412,7 @@ def test_warnings_ahead(clusters, chromium):
         page.wait(f"{text_of('#fork p')} === '2 of 3 members are ready. Not ready: {odd.name}.'", 30, "the next fork")
         assert page.run(text_of("#fork h2 span")).endswith("in 7.0 days")
         page.wait(f"{text_of('#ahead')}.includes('not scheduled on {odd.name}')", 10, "the difference")
-        assert "not on L1 yet" in page.run(text_of("#halt")) and "URL of the leader" in page.run(text_of("#next"))
+        assert "not on L1 yet" in page.run(text_of("#halt")) and "until they are safe" in page.run(text_of("#next"))
         check_fit(page, "with warnings")
         check_runbook_links(page)
         odd.node_call("sim_set", {"jovian_time": time_s, "el_jovian_time": time_s})

@@ -1,50 +1,15 @@
-"""Plays a halt that keeps blocks from L1, and an outage of op-batcher that outlasts the sequencing window."""
+"""Plays an outage of op-batcher that outlasts the sequencing window."""
 import time
 
 import failures
-from console import name
-from network import SEQUENCERS, block, need, sync_status, until
+from network import SEQUENCERS, block, need, until
 
-HALT_SETTINGS = {"channel": 8}
 WINDOW_SETTINGS = {"seq_window": 30, "channel": 2}
 OUTAGE_S = 45  # How long op-batcher stays down after the expiry.
 CALM_S = 30
 # These findings would accuse a member of something that L1 has caused.
 BLAMING_CODES = {"uncommitted_blocks", "leader_forked", "member_forked", "on_discarded_blocks", "op_nodes_diverged",
                  "split_brain", "follower_sequencing", "member_lagging", "member_not_ready", "op_node_lagging"}
-
-
-def safe_number(n):
-    return (sync_status(n) or {"safe_l2": {"number": 0}})["safe_l2"]["number"]
-
-
-def restart_batcher(stack, nodes):
-    stack.processes.stop("batcher")
-    stack.commands.batcher_nodes = nodes
-    stack.processes.start("batcher")
-
-
-def halt_keeps_blocks(stack, outcome):
-    """halt, status and doctor name the blocks that a halt keeps from L1, and their advice gets those blocks there"""
-    leader, _ = failures.begin(stack, outcome)
-    before = safe_number(leader)
-    need("a batch", lambda: safe_number(leader) > before, outcome.patience_s)
-    time.sleep(4)
-    said = {"halt": stack.conductorctl(0, "halt", "--reason", "a drill")}
-    top = stack.committed(leader)["number"]
-    outcome.require(not until(lambda: safe_number(leader) >= top, 40, 1), "op-batcher has posted every block")
-    said |= {command: stack.conductorctl(0, command) for command in ("status", "doctor")}
-    for command, text in said.items():
-        text = " ".join(text.split())
-        outcome.require(f"to {top}) are not on L1" in text and f"URL of the leader, {name(leader)}" in text,
-                        f"{command} lacks the blocks or the advice: {text}")
-    restart_batcher(stack, [leader])
-    outcome.wait("posted", lambda: safe_number(leader) >= top, time.time(), "the blocks are not on L1")
-    outcome.require(until(lambda: "not on L1" not in stack.conductorctl(0, "status"), 10), "status still names blocks")
-    restart_batcher(stack, SEQUENCERS)
-    stack.conductorctl(0, "resume")
-    outcome.wait_in_step()
-    outcome.require(not outcome.replaced(), "acknowledged blocks were replaced")
 
 
 def find_all(stack):

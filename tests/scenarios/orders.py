@@ -491,7 +491,7 @@ def the_last_sequencer_is_drained_only_by_force(s):
     lead = s.c.wait_sequencer()
     other = s.others(lead, s.c.nodes[2])[0]
     lead.call("conductor_drain", other.name)
-    assert "no voter would be left" in refusal(lead, "conductor_drain", lead.name)
+    assert f"no voter but {lead.name} is ready" in refusal(lead, "conductor_drain", lead.name)
     with s.no_handover():
         lead.call("conductor_drain", lead.name, True)
         s.wait_moving(5)

@@ -111,10 +111,9 @@ def the_sequencing_window_closes_and_expires(s):
 
 
 @scenario()
-def a_halt_names_the_blocks_that_it_keeps_from_l1(s):
+def a_halt_names_the_blocks_that_are_not_on_l1(s):
     """halt, status and doctor stop doing so once the blocks are posted."""
-    lead = s.c.wait_sequencer()
-    follower, last_batched = s.others(lead)[0], s.c.head() + 1
+    follower, last_batched = s.others(s.c.wait_sequencer())[0], s.c.head() + 1
     s.switch_all(safe_after_blocks=1, last_batched=last_batched)
     cl.wait_for(lambda: (follower.status()["sequencing_window"] or {}).get("safe_number") == last_batched, 30,
                 "the last batch")
@@ -126,7 +125,7 @@ def a_halt_names_the_blocks_that_it_keeps_from_l1(s):
     halted = wait_finding(follower, "halted")
     for text in (said, follower.ctl("status"), halted["text"] + halted["fix"]):
         assert f"{top - last_batched} blocks ({last_batched + 1} to {top}) are not on L1 yet" in text
-        assert " in about " in text and f"only the URL of the leader, {lead.name}," in text
+        assert " in about " in text and "keep it running until they are safe" in text
     s.switch_all(mute=1)
     cl.wait_for(lambda: all(n.status()["node_head"] is None for n in s.c.nodes), 30, "the op-nodes to be silent")
     time.sleep(1)

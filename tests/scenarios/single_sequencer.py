@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from orders import refusal
 from publishing import findings
 from replicas import entry
 from scene import OutsideNode, WitnessNode, cl, scenario, wall_ms
@@ -150,7 +151,7 @@ def a_switch_does_not_go_back_below_a_members_head(s):
 
 
 @scenario(**SINGLE)
-def a_resume_beside_a_single_sequencer_is_warned_of(s):
+def a_resume_beside_a_single_sequencer_is_refused(s):
     """The chain has gone back to a single sequencer, and the halted conductors still run."""
     for n in s.c.nodes:
         n.start_op_node("--sequencer.stopped")
@@ -163,15 +164,65 @@ def a_resume_beside_a_single_sequencer_is_warned_of(s):
     lead.ctl("halt", "--yes")
     cl.wait_for(lambda: s.el_head(single) == s.el_head(lead), 10, "the last block")
     single.node_call("admin_startSequencer", s.sim(single)["head_hash"])
-    cl.wait_for(lambda: "do not resume" in " ".join(lead.ctl("doctor", code=None).split()), 20, "doctor's warning")
-    assert "OUTSIDE THIS CLUSTER" in lead.ctl("resume")
+    cl.wait_for(lambda: "has continued the chain" in " ".join(lead.ctl("doctor", code=None).split()), 20, "doctor")
+    assert "from outside this cluster" in lead.ctl("resume", "--yes", code=1)
+    assert "from outside this cluster" in refusal(lead, "conductor_endHalt")
+    assert lead.status()["halt"]["withholds"] and not lead.call("admin_sequencerActive")
+    assert "still withholds" in lead.ctl("halt", "--yes", "--post", code=1)
     sequences_alone(s, single, 4)
+
+
+def start_migrate(s, old, *words):
+    return subprocess.Popen([s.c.bin_dir / "conductorctl", "--rpc", f"http://127.0.0.1:{old.rpc_port}", "migrate",
+                             "--yes", *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+@scenario(**SINGLE)
+def a_stopped_single_sequencer_is_not_taken_over(s):
+    """Another member leads, and the operator stops the old sequencer for an upgrade. Only migrate starts the cluster."""
+    old, successor, _ = install(s)
+    old.ctl("transfer", successor.name, successor.consensus_addr)
+    since_ms = wall_ms()
+    old.node_call("admin_stopSequencer")
+    time.sleep(8)
+    assert not s.starts(since_ms)
+    assert "run conductorctl migrate" in " ".join(successor.ctl("doctor", code=None).split())
+    migrate(old, successor.name)
+
+
+@scenario(**SINGLE)
+def an_abort_cancels_a_running_migrate(s):
+    """The abort comes during the checks, and then just after the stop of the old sequencer."""
+    old, *others = install(s)
+    command = start_migrate(s, old, others[0].name)
+    time.sleep(1.5)
+    assert "the migration is aborted" in migrate(old, "--abort")
+    said = command.communicate(timeout=90)[0]
+    assert command.returncode == 1 and "has cancelled this migration" in said, said
+    sequences_alone(s, old, 3)
+    for n in others:
+        s.switch(n, lose_commits=1000)
+    command = begin_switch(s, old, others[0].name)
+    assert "the migration is aborted" in migrate(old, "--abort")
+    said = command.communicate(timeout=25)[0]
+    assert command.returncode == 1 and "has cancelled this migration" in said, said
+    sequences_alone(s, old, 3)
+
+
+@scenario(**SINGLE)
+def an_abort_that_races_the_first_block_has_one_winner(s):
+    old, successor, _ = install(s)
+    command = begin_switch(s, old, successor.name)
+    abort = start_migrate(s, old, "--abort")
+    said = abort.communicate(timeout=90)[0] + command.communicate(timeout=90)[0]
+    assert sorted([command.returncode, abort.returncode]) == [0, 1], said
+    s.wait_moving(3)
+    assert (s.sequencing_nodes() == [old]) == (abort.returncode == 0) and len(s.sequencing_nodes()) == 1, said
 
 
 def begin_switch(s, old, *words):
     """Returns the running command, once it has stopped the old sequencer."""
-    command = subprocess.Popen([s.c.bin_dir / "conductorctl", "--rpc", f"http://127.0.0.1:{old.rpc_port}", "migrate",
-                                "--yes", *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    command = start_migrate(s, old, *words)
     cl.wait_for(lambda: not old.sequencing(), 30, "the old sequencer to stop")
     return command
 

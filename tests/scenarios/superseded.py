@@ -10,6 +10,7 @@ import pytest
 import preload
 import replicas
 from operate_discover import Described
+from orders import refusal
 from publishing import findings
 from scene import cl, scenario, wall_ms
 from shadow import fetch
@@ -65,7 +66,7 @@ def next_step(node):
 
 @scenario(**TIMING)
 def a_superseded_cluster_halts(s):
-    """The halt outlasts a restart without the new cluster, and only a confirmed resume ends it."""
+    """The halt outlasts a restart without the new cluster, and only a forced resume ends it."""
     survivor, lost = recover_on_a_survivor(s)
     since_ms = wall_ms()
     metrics_port = cl.free_ports(1)[0]
@@ -83,12 +84,14 @@ def a_superseded_cluster_halts(s):
     wait_superseded(lost)
     s.c.wait_leader()
     assert "superseded" in lost[0].ctl("unpause")
-    assert "THIS FORKS THE CHAIN" in lost[0].ctl("resume", code=2)
+    assert "forks the chain" in lost[0].ctl("resume", "--yes", code=1)
+    assert "forks the chain" in refusal(s.c.wait_leader(), "conductor_endHalt")
+    assert lost[0].status()["halt"]["withholds"]
     sequences_alone(s, survivor, 3)
     assert not s.starts(since_ms)
 
     s.c.note_forced()
-    assert "would fork the chain after block" in lost[0].ctl("resume", "--yes")
+    assert "would fork the chain after block" in lost[0].ctl("resume", "--force")
     s.c.wait_sequencer(40)
 
 
@@ -109,7 +112,8 @@ def a_cluster_is_superseded_during_a_halt(s):
     described = Described(lead)
     described.call(lead, "conductor_status")
     assert "OtherCluster" in described.seen_types
-    assert cause_of_halt(lead) == "operator" and "HAS HALTED AGAIN" in lead.ctl("resume", code=1)
+    assert cause_of_halt(lead) == "operator" and "has superseded this one" in lead.ctl("resume", code=1)
+    assert lead.status()["halt"]["withholds"]
     sequences_alone(s, survivor, 3)
 
 

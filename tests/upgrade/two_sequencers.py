@@ -47,7 +47,7 @@ def old_release_obeys_a_superseded_halt(old):
         s.c.wait_leader(30)
         superseded.sequences_alone(s, survivor, 15)
         assert "would fork the chain" in lost[0].status()["halt"]["reason"] and not s.starts(since_ms)
-        assert "THIS FORKS THE CHAIN" in lost[0].ctl("resume", code=2)
+        assert "forks the chain" in lost[0].ctl("resume", "--yes", code=1)
 
         for node in lost:
             node.stop()

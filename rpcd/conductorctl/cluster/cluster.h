@@ -35,6 +35,8 @@ void cluster_explain_route(const char *lead_in, const struct conductor_status *s
 /* Returns a JSON array with `first`, then `second` unless it is NULL, then `true` if `is_forced`. The caller frees it.
  * The program exits when out of memory. */
 char *cluster_make_params(const char *first, const char *second, bool is_forced);
+/* Deletes `params`, and returns them as a text that the caller frees. */
+char *cluster_print_params(cJSON *params);
 uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s);
 /* Prints a human-readable line on stdout, or on stderr with --json. */
 __attribute__((format(printf, 2, 3))) void cluster_print_line(const struct ctl_request *req, const char *fmt, ...);

@@ -23,42 +23,17 @@ static bool is_decided(const struct conductor_status *status, const char *name)
     return is_led_by_other(status, name) || leads_paused(status, name);
 }
 
-/* Returns whether the member may be drained without --force. The result is false only if it is an undrained voter and
- * no other voter is ready to sequence. Other errors, such as an unknown name, are left for the leader to report. */
-static bool may_drain(const struct conductor_status *status, const char *name)
+/* The leader decides whether the drain is safe. This only tells whether it is worth waiting before asking. */
+static bool is_replaceable(const struct conductor_status *status, const char *name)
 {
     const struct member_status *member = member_find(status, name);
     return !status->is_leader || !member->is_voter || member->is_drained || preflight_has_other_ready(status, name);
 }
 
-/* A drain precedes maintenance, so it must not suggest that a voter can be stopped while the quorum needs it. Beside an
- * unreachable voter this is only a warning, because scripts drain a failing leader in that state. A voter whose disk
- * hangs or whose log lags looks alive to such scripts, so then the drain needs --force. Returns whether the drain may
- * proceed. */
-static bool check_quorum(const struct ctl_request *req, const struct conductor_status *status, const char *name)
-{
-    const struct member_status *member = member_find(status, name);
-    if (!status->is_leader || !member_is_needed_for_quorum(status, member))
-        return true;
-    FOR_EACH_MEMBER (m, status) {
-        if (!m->is_voter || !m->is_reachable || member_is_working_voter(m) || req->is_forced)
-            continue;
-        fprintf(stderr,
-                "conductorctl: refused: the %s of %s %s, so the chain would stop during the maintenance of %s. "
-                "Repair or replace that voter first. To drain anyway, add --force\n",
-                member_disk_hangs(m) ? "disk" : "Raft log", m->id, member_disk_hangs(m) ? "hangs" : "lags", name);
-        return false;
-    }
-    fprintf(stderr,
-            "conductorctl: warning: another voter has failed, so the chain stops if you stop the conductor of %s\n",
-            name);
-    return true;
-}
-
 static int send_order(const struct ctl_request *req, const char *method)
 {
-    cJSON *result = NULL;
     char *params = cluster_make_params(req->member, NULL, req->is_forced);
+    cJSON *result = NULL;
     const int code = ctl_ask(stderr, req, method, params, &result);
     free(params);
     cJSON_Delete(result);
@@ -68,22 +43,12 @@ static int send_order(const struct ctl_request *req, const char *method)
 int ctl_drain(const struct ctl_request *req)
 {
     const char *name = req->words[0];
-    struct conductor_status *status = cluster_wait(req, may_drain, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
-    const bool is_allowed = req->is_forced || may_drain(status, name);
+    /* The report of a voter that has just become ready may still be on its way to the leader. */
+    struct conductor_status *status = cluster_wait(req, is_replaceable, name, req->is_forced ? 0 : CLUSTER_SETTLE_MS);
     const bool has_target = preflight_has_other_ready(status, name);
-    const bool endangers_quorum = is_allowed && !check_quorum(req, status, name);
     if (status->shadow.mode != SHADOW_OFF)
         fprintf(stderr, "conductorctl: warning: the Go op-conductor is in charge, and ignores drains\n");
     ctl_status_free(status);
-    if (endangers_quorum)
-        return CTL_REFUSED;
-    if (!is_allowed) {
-        fprintf(stderr,
-                "conductorctl: refused: no voter but %s is ready, so the chain would stop (see conductorctl status). "
-                "To drain it anyway, add --force\n",
-                name);
-        return CTL_REFUSED;
-    }
     int code = send_order(req, "conductor_drain");
     if (code != CTL_OK)
         return code;

@@ -109,8 +109,8 @@ static bool record_halt(const struct ctl_request *req, const char *self, const c
     bool is_pending = false;
     for (unsigned tries = 0;; tries++) {
         struct conductor_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
-        bool is_recorded = is_ordered(status) && can_be_asked(status);
-        const bool was_halted = is_recorded && !is_pending;
+        const bool is_halted = is_ordered(status) && can_be_asked(status), was_halted = is_halted && !is_pending;
+        bool is_recorded = is_halted && !(status->halt.withholds ? req->is_posting : req->is_withholding);
         const bool can_try = can_be_asked(status) && !is_final(&call) && tries < TRIES;
         snprintf(ret_leader, CTL_NAME_SIZE, "%s", status->leader_id);
         if (can_try) {
@@ -121,6 +121,9 @@ static bool record_halt(const struct ctl_request *req, const char *self, const c
             is_recorded = call.failure == CALL_SUCCEEDED;
             if (may_take_effect(&call))
                 is_pending = true;
+        } else if (!is_recorded && is_halted) {
+            fprintf(stderr, "conductorctl: the chain stays halted, and %s its blocks: %s\n",
+                    status->halt.withholds ? "still withholds" : "DOES NOT WITHHOLD", call.problem);
         } else if (!is_recorded) {
             explain_failure(status, &call, is_pending);
         }
@@ -189,16 +192,27 @@ static void print_outcome(const struct ctl_request *req, const struct conductor_
         printf("the sequencer has stopped%s\n", unseen > 0 ? " on the members that were seen" : "");
     if (status->consensus_head.is_known)
         printf("the last block is %" PRIu64 " %s\n", status->consensus_head.number, status->consensus_head.hash);
-    if (!status->halt.is_superseded)
-        ctl_print_unposted(stdout, status);
+    ctl_print_unposted(stdout, status);
     printf("%s\n", status->halt.is_superseded ? "this cluster is superseded: see conductorctl doctor"
                                               : "to end the halt: conductorctl resume");
+}
+
+static char *make_params(const struct ctl_request *req)
+{
+    cJSON *params = cJSON_CreateStringArray(&(const char *){req->reason != NULL ? req->reason : ""}, 1);
+    if (req->is_withholding || req->is_posting)
+        (void)cJSON_AddItemToArray(params, cJSON_CreateBool(req->is_withholding));
+    return cluster_print_params(params);
 }
 
 int ctl_halt(const struct ctl_request *req)
 {
     char self[CTL_NAME_SIZE], leader[CTL_NAME_SIZE];
     struct conductor_status *status = NULL;
+    if (req->is_withholding && req->is_posting) {
+        fprintf(stderr, "conductorctl: halt takes either --withhold or --post. Nothing was recorded\n");
+        return CTL_USAGE;
+    }
     int code = ctl_call_status(stderr, req->rpc, CALL_TIMEOUT_LONG_MS, &status);
     if (code != CTL_OK) {
         fprintf(stderr, "conductorctl: THE CHAIN IS NOT HALTED: nothing was recorded\n");
@@ -210,7 +224,7 @@ int ctl_halt(const struct ctl_request *req)
         ctl_status_free(status);
         return CTL_REFUSED;
     }
-    char *params = cluster_make_params(req->reason != NULL ? req->reason : "", NULL, false);
+    char *params = make_params(req);
     snprintf(self, sizeof self, "%s", status->node);
     const bool is_recorded = record_halt(req, self, params, leader);
     free(params);

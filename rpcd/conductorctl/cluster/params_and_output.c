@@ -7,18 +7,28 @@
 /* Durations are capped at a little over a year, which is effectively unlimited and cannot overflow in milliseconds. */
 #define SECONDS_MAX 40000000
 
+static void exit_without_memory(void)
+{
+    fprintf(stderr, "conductorctl: out of memory\n");
+    exit(CTL_REFUSED);
+}
+
+char *cluster_print_params(cJSON *params)
+{
+    char *text = cJSON_PrintUnformatted(params);
+    cJSON_Delete(params);
+    if (text == NULL)
+        exit_without_memory();
+    return text;
+}
+
 char *cluster_make_params(const char *first, const char *second, bool is_forced)
 {
     const char *const texts[] = {first, second};
     cJSON *params = cJSON_CreateStringArray(texts, second != NULL ? 2 : 1);
-    const bool is_whole = !is_forced || cJSON_AddItemToArray(params, cJSON_CreateTrue());
-    char *text = is_whole ? cJSON_PrintUnformatted(params) : NULL;
-    cJSON_Delete(params);
-    if (text == NULL) {
-        fprintf(stderr, "conductorctl: out of memory\n");
-        exit(CTL_REFUSED);
-    }
-    return text;
+    if (is_forced && !cJSON_AddItemToArray(params, cJSON_CreateTrue()))
+        exit_without_memory();
+    return cluster_print_params(params);
 }
 
 uint64_t cluster_read_seconds_ms(const char *digits, uint64_t default_s)

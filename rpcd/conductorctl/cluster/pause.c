@@ -1,7 +1,6 @@
 /* conductorctl pause, unpause and resume, for one node or for all. The last two also end a halt by pausing, and resume
  * an ordered halt as well. */
 #include "rpcd/conductorctl/cluster/cluster.h"
-#include "rpcd/findings/expected_symptoms.h"
 #include "shared/base/clock.h"
 #include "shared/base/manual.h"
 
@@ -12,13 +11,18 @@
 /* How long resume waits for a leader. Conductors that have just started need this time for an election. */
 #define ELECTION_MS 3000
 
-/* Calls the method on the leader alone if `wants_leader` is set, and otherwise on all nodes but the leader,
+static const char *force_params(const struct ctl_request *req)
+{
+    return req->is_forced ? "[true]" : "[]";
+}
+
+/* Calls the command's method on the leader alone if `wants_leader` is set, and otherwise on all nodes but the leader,
  * concurrently. */
-static void ask_part(struct survey *s, const char *method, bool wants_leader, long timeout_ms)
+static void ask_part(struct survey *s, const struct ctl_request *req, bool wants_leader, long timeout_ms)
 {
     for (unsigned i = 0; i < s->count; i++)
         if ((strcmp(s->names[i], s->status->leader_id) == 0) == wants_leader)
-            survey_prepare(s, i, method, "[]", timeout_ms);
+            survey_prepare(s, i, req->method, force_params(req), timeout_ms);
     survey_send(s);
 }
 
@@ -36,8 +40,8 @@ static int switch_all(const struct ctl_request *req, bool is_resume, long timeou
     survey_ask_all(&s, "conductor_paused", "[]", CALL_TIMEOUT_SHORT_MS);
     for (unsigned i = 0; i < s.count; i++)
         is_asked[i] = s.calls[i].failure == CALL_SUCCEEDED;
-    ask_part(&s, req->method, is_resume, timeout_ms);
-    ask_part(&s, req->method, !is_resume, timeout_ms);
+    ask_part(&s, req, is_resume, timeout_ms);
+    ask_part(&s, req, !is_resume, timeout_ms);
     if (req->is_json)
         survey_print_json(&s);
     for (unsigned i = 0; i < s.count && !req->is_json; i++)
@@ -54,7 +58,7 @@ static int switch_all(const struct ctl_request *req, bool is_resume, long timeou
 static int switch_one(const struct ctl_request *req)
 {
     cJSON *result = NULL;
-    const int code = ctl_ask(stderr, req, req->method, "[]", &result);
+    const int code = ctl_ask(stderr, req, req->method, force_params(req), &result);
     cJSON_Delete(result);
     return code;
 }
@@ -81,12 +85,6 @@ static bool has_no_halt(const struct conductor_status *status, const char *unuse
 {
     (void)unused;
     return status->has_answered && status->halt.kind == HALT_NONE;
-}
-
-static bool is_superseded(const struct conductor_status *status, const char *unused)
-{
-    (void)unused;
-    return status->halt.is_superseded;
 }
 
 /* Polls all members until none reports a halt, for at most CLUSTER_SETTLE_MS. The caller needs this because a member
@@ -159,7 +157,7 @@ static int ask_leader_to_end_halt(const struct ctl_request *req)
         targeted.is_for_leader = true;
         if (ctl_resolve_target(&targeted) != CTL_OK)
             return CTL_REFUSED;
-        const int code = ctl_ask(is_last ? stderr : NULL, &targeted, "conductor_endHalt", "[]", &result);
+        const int code = ctl_ask(is_last ? stderr : NULL, &targeted, "conductor_endHalt", force_params(req), &result);
         cJSON_Delete(result);
         if (code == CTL_OK || is_last)
             return code;
@@ -180,21 +178,6 @@ static void warn_of_hole(const struct conductor_status *before)
             before->last_block_age_ms / 1000, LIMIT_GOSSIP_AGE_MS / 1000, before->consensus_head.number);
 }
 
-/* A cluster that was superseded during an operator's halt records its own halt as soon as that one has ended. */
-static bool has_halted_again(const struct ctl_request *req, const struct conductor_status *before)
-{
-    if (before->halt.is_superseded || before->other_cluster.head_number <= before->consensus_head.number)
-        return false;
-    struct conductor_status *after = cluster_wait(req, is_superseded, NULL, CLUSTER_SETTLE_MS);
-    const bool has_halted = after->halt.is_superseded;
-    (void)fflush(stdout);
-    if (has_halted)
-        fprintf(stderr, "conductorctl: THIS CLUSTER IS SUPERSEDED, AND HAS HALTED AGAIN: %s. See conductorctl doctor\n",
-                after->halt.reason);
-    ctl_status_free(after);
-    return has_halted;
-}
-
 static int end_halt(const struct ctl_request *req, const struct conductor_status *before)
 {
     const bool is_halt_by_pausing = before->halt.kind == HALT_PAUSED;
@@ -213,50 +196,39 @@ static int end_halt(const struct ctl_request *req, const struct conductor_status
     ctl_describe_halt(&before->halt, text, sizeof text);
     if (code != CTL_OK) {
         fprintf(stderr, "conductorctl: the halt was not seen to end: %s.%s See conductorctl status\n", text,
-                is_halt_by_pausing ? " It ends when a leader learns of this resume." : "");
+                is_halt_by_pausing && !before->outside_head.block.is_known
+                    ? " It ends when a leader learns of this resume."
+                    : "");
         return code;
     }
     cluster_print_line(req, "the halt has ended. Its reason: %s", text);
-    if (has_halted_again(req, before))
-        return CTL_REFUSED;
     warn_of_hole(before);
     return check_sequencers(req);
 }
 
-/* The fork is named even with --yes, so that it appears in the output of a script. */
-static bool may_cause_fork(const struct ctl_request *req, const struct conductor_status *status)
+/* Asks before the command gives up blocks, or ends the halt of the whole chain although an operator who names one node
+ * may mean only its pause. Scripts are not asked, because they could not answer. */
+static bool confirm(const struct ctl_request *req, const struct conductor_status *status, bool ends_halt)
 {
-    char warning[CTL_HALT_SIZE];
-    snprintf(warning, sizeof warning,
-             "THIS FORKS THE CHAIN, because this cluster is superseded. %s. Continue only if the other cluster is "
-             "stopped, and its blocks are to be replaced.",
-             status->halt.reason);
-    if (!req->is_yes)
-        return ctl_confirm(req->command, warning, true);
+    char halt[CTL_HALT_SIZE], warning[CTL_HALT_SIZE + 160];
+    const bool can_ask = !req->is_yes && isatty(STDIN_FILENO) != 0;
+    ctl_describe_halt(&status->halt, halt, sizeof halt);
+    if (req->is_forced && ends_halt && status->halt.is_superseded)
+        snprintf(warning, sizeof warning, "THIS FORKS THE CHAIN, because this cluster is superseded: %s.", halt);
+    else if (req->is_forced && status->outside_head.block.is_known)
+        snprintf(warning, sizeof warning,
+                 "THIS CAN FORK THE CHAIN: %.128s has blocks up to %" PRIu64 " from outside this cluster.",
+                 status->outside_head.member, status->outside_head.block.number);
+    else if (ends_halt && status->halt.kind == HALT_ORDERED && req->is_node_given && can_ask)
+        snprintf(warning, sizeof warning,
+                 "THIS ENDS THE HALT OF THE WHOLE CHAIN: %s. To end only the node's pause, use conductorctl unpause.",
+                 halt);
+    else
+        return true;
+    if (can_ask)
+        return ctl_confirm(req->command, warning, req->is_forced);
     fprintf(stderr, "%s\n", warning);
     return true;
-}
-
-/* Asks whether the halt of the whole chain is to end, if that can fork it, or if an operator who names one node may
- * mean only its pause. Scripts are not asked, because they could not answer. */
-static bool may_end_halt(const struct ctl_request *req, const struct conductor_status *status)
-{
-    static const char OUTSIDE[] = "A SEQUENCER OUTSIDE THIS CLUSTER HAS CONTINUED THE CHAIN. Unless it is stopped for "
-                                  "good, ending the halt can fork the chain.";
-    const bool can_ask = !req->is_yes && isatty(STDIN_FILENO) != 0;
-    char halt[CTL_HALT_SIZE], warning[CTL_HALT_SIZE + 160];
-    if (expected_blocks_despite_halt(status)) {
-        if (can_ask)
-            return ctl_confirm(req->command, OUTSIDE, false);
-        fprintf(stderr, "%s\n", OUTSIDE);
-    }
-    if (status->halt.kind != HALT_ORDERED || !req->is_node_given || !can_ask)
-        return true;
-    ctl_describe_halt(&status->halt, halt, sizeof halt);
-    snprintf(warning, sizeof warning,
-             "THIS ENDS THE HALT OF THE WHOLE CHAIN: %s. To end only the node's pause, use conductorctl unpause.",
-             halt);
-    return ctl_confirm(req->command, warning, false);
 }
 
 /* Resumes one node or all nodes, and then ends any halt. This order lets a resumed leader sequence as soon as the halt
@@ -274,9 +246,12 @@ static int resume(const struct ctl_request *req, const struct conductor_status *
         cluster_explain_route("the chain stays halted, and nothing was changed: ", status);
         return CTL_REFUSED;
     }
-    if (is_halted && status->halt.is_superseded && !may_cause_fork(req, status))
-        return CTL_USAGE;
-    if (is_halted && !status->halt.is_superseded && !may_end_halt(req, status))
+    /* The leader would refuse only after the pauses have ended. */
+    if (is_halted && status->halt.is_superseded && !req->is_forced) {
+        fprintf(stderr, "conductorctl: refused: " SUPERSEDED_REFUSAL_TEXT "\n");
+        return CTL_REFUSED;
+    }
+    if (!confirm(req, status, is_halted))
         return CTL_REFUSED;
     /* If a member's supervisor hangs, its rpcd waits 20 s for it. A halt must not last that much longer. */
     const long timeout_ms = is_halted ? CALL_TIMEOUT_SHORT_MS : CALL_TIMEOUT_LONG_MS;

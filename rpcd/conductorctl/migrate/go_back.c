@@ -61,7 +61,23 @@ static bool has_missing_answer(const struct survey *s)
     return false;
 }
 
-static bool stop_other_voters(const struct ctl_request *req, char ret_why[MIGRATE_WHY_SIZE])
+/* The voters that this command has paused, and must resume if the cluster has begun after all. */
+struct paused_voters {
+    char names[CLUSTER_NODES_MAX][CTL_NAME_SIZE];
+    unsigned count;
+};
+
+static void pause_other_voters(struct survey *s, struct paused_voters *ret)
+{
+    ask_other_voters(s, "conductor_paused");
+    for (unsigned i = 0; i < s->count; i++)
+        if (is_other_voter(s, i) && cJSON_IsFalse(s->calls[i].result))
+            snprintf(ret->names[ret->count++], CTL_NAME_SIZE, "%s", s->names[i]);
+    ask_other_voters(s, "conductor_pause");
+}
+
+static bool stop_other_voters(const struct ctl_request *req, struct paused_voters *ret_paused,
+                              char ret_why[MIGRATE_WHY_SIZE])
 {
     const uint64_t end_ms = clock_mono_ms() + STOP_TIMEOUT_MS;
     struct survey s;
@@ -70,7 +86,7 @@ static bool stop_other_voters(const struct ctl_request *req, char ret_why[MIGRAT
         return false;
     bool are_stopped = false;
     if (s.status->self->exists) {
-        ask_other_voters(&s, "conductor_pause");
+        pause_other_voters(&s, ret_paused);
         while (!(are_stopped = poll_sequencers(req, &s, ret_why)) && !has_missing_answer(&s) &&
                clock_mono_ms() < end_ms)
             ctl_sleep_ms(CLUSTER_POLL_MS);
@@ -128,49 +144,85 @@ static bool has_veto_arrived(const struct ctl_request *req, const char *old)
 static bool start_old_sequencer(struct old_sequencer *old, char ret_why[MIGRATE_WHY_SIZE])
 {
     snprintf(ret_why, MIGRATE_WHY_SIZE, "the op-node of %s has not confirmed the start. See its log", old->name);
-    return old_sequencer_poll(old) && (old->is_running || old_sequencer_start(old));
+    /* migrate and migrate --abort may both be starting it. */
+    return old_sequencer_poll(old) &&
+           (old->is_running || old_sequencer_start(old) || (old_sequencer_poll(old) && old->is_running));
 }
 
-static void explain_failure(const struct conductor_status *leader, const char *why)
+static void explain_failure(const char *why)
 {
     (void)fflush(stdout);
-    fprintf(stderr, "conductorctl: THE OLD SEQUENCER WAS NOT STARTED: %s\n", why);
-    if (leader->consensus_head.is_known)
-        fprintf(stderr, "conductorctl: never start it again, because that would fork the chain. To let the cluster "
-                        "continue, run conductorctl resume --all\n");
-    else
-        fprintf(stderr,
-                "conductorctl: THE CHAIN IS STALLED. After that repair, run conductorctl migrate --abort. To try "
-                "the switch again instead, run conductorctl resume --all, and then conductorctl migrate\n");
+    fprintf(
+        stderr,
+        "conductorctl: THE OLD SEQUENCER WAS NOT STARTED: %s\n"
+        "conductorctl: THE CHAIN IS STALLED. After that repair, run conductorctl migrate --abort. To try the switch "
+        "again instead, run conductorctl resume --all, and then conductorctl migrate\n",
+        why);
 }
 
-bool migrate_go_back(const struct ctl_request *req, struct old_sequencer *old)
+static void end_own_halt(const struct ctl_request *req, const struct conductor_status *leader)
 {
-    char why[MIGRATE_WHY_SIZE];
-    const bool was_running = old_sequencer_poll(old) && old->is_running;
-    const bool are_stopped = was_running || (stop_other_voters(req, why) && has_newest_block(req, old, why));
-    struct conductor_status *leader = cluster_wait(req, is_conclusive, NULL, LEADER_TIMEOUT_MS);
-    const bool may_start = (are_stopped || leader->consensus_head.is_known) && migrate_check_no_block(leader, why);
-    const bool is_running = may_start && start_old_sequencer(old, why);
-    if (is_running && strcmp(leader->halt.reason, MIGRATE_HALT_REASON) == 0)
+    if (strcmp(leader->halt.reason, MIGRATE_HALT_REASON) == 0)
         order(req, leader->node, "conductor_endHalt", "[]");
-    if (!is_running)
-        explain_failure(leader, why);
-    else if (was_running)
-        printf("%s sequences, and the cluster has no block\n", old->name);
+}
+
+static enum go_back_result let_cluster_continue(const struct ctl_request *req, const struct conductor_status *leader,
+                                                const struct paused_voters *paused)
+{
+    for (unsigned i = 0; i < paused->count; i++)
+        order(req, paused->names[i], "conductor_resume", "[]");
+    end_own_halt(req, leader);
+    (void)fflush(stdout);
+    fprintf(stderr,
+            "conductorctl: THE OLD SEQUENCER WAS NOT STARTED: the cluster has committed block %" PRIu64 ", so the "
+            "migration stands\nconductorctl: never start it again, because that would fork the chain\n",
+            leader->consensus_head.number);
+    return GO_BACK_TOO_LATE;
+}
+
+static enum go_back_result report_success(const struct ctl_request *req, const struct old_sequencer *old,
+                                          bool was_running)
+{
+    if (was_running)
+        printf("the migration is aborted: %s sequences, and the cluster has no block\n", old->name);
     else
-        printf("%s sequences again after block %" PRIu64
+        printf("the migration is aborted: %s sequences again after block %" PRIu64
                ". The cluster has no block, and its other voters are paused\n",
                old->name, old->head_number);
-    if (is_running)
-        printf("unless you try again now, remove --sequencer.stopped from its unit, or a restart stalls the chain\n");
-    ctl_status_free(leader);
-    if (!is_running || was_running || has_veto_arrived(req, old->name))
-        return is_running;
+    printf("unless you try again now, remove --sequencer.stopped from its unit, or a restart stalls the chain\n");
+    if (was_running || has_veto_arrived(req, old->name))
+        return GO_BACK_DONE;
     (void)fflush(stdout);
     fprintf(stderr,
             "conductorctl: not every voter has heard that %s sequences. Keep them paused, and do not restart them, "
             "until conductorctl status shows that on each\n",
             old->name);
-    return false;
+    return GO_BACK_FAILED;
+}
+
+enum go_back_result migrate_go_back(const struct ctl_request *req, struct old_sequencer *old)
+{
+    char why[MIGRATE_WHY_SIZE];
+    struct paused_voters paused = {0};
+    cJSON *unused = NULL;
+    /* A sequencer that is found running after this call keeps its veto, even if a migrate stops it a moment later. */
+    const int code =
+        ctl_call_within(stderr, req->rpc, "conductor_abortMigration", "[]", CALL_TIMEOUT_SHORT_MS, &unused);
+    cJSON_Delete(unused);
+    if (code != CTL_OK && req->is_abort)
+        return GO_BACK_FAILED;
+    const bool was_running = old_sequencer_poll(old) && old->is_running;
+    const bool are_stopped = was_running || (stop_other_voters(req, &paused, why) && has_newest_block(req, old, why));
+    struct conductor_status *leader = cluster_wait(req, is_conclusive, NULL, LEADER_TIMEOUT_MS);
+    enum go_back_result result = GO_BACK_FAILED;
+    if (leader->consensus_head.is_known) {
+        result = let_cluster_continue(req, leader, &paused);
+    } else if (are_stopped && migrate_check_no_block(leader, why) && start_old_sequencer(old, why)) {
+        end_own_halt(req, leader);
+        result = report_success(req, old, was_running);
+    } else {
+        explain_failure(why);
+    }
+    ctl_status_free(leader);
+    return result;
 }

@@ -2,13 +2,16 @@
  *
  * 1. Check that the successor is ready, and that it follows the old sequencer's blocks.
  * 2. Transfer leadership to the successor. It starts no sequencer yet, because the old host's conductor vetoes that
- *    until it sees its op-node stopped (supervisor/conductor/fence/fence.h).
- * 3. Stop the old sequencer, just after a block.
+ *    (supervisor/conductor/fence/veto.c).
+ * 3. Order that conductor to end its veto once its op-node has stopped, and stop the old sequencer just after a block.
  * 4. Wait for the cluster's first block, and for its gossip. If no block comes, go back (go_back.h).
  *
  * The transfer precedes the stop, so that the switch needs no further command once the chain has stalled. An
  * interruption therefore leaves either the old sequencer or the cluster running. The command keeps no state: a repeated
- * run skips the steps whose result it finds. */
+ * run skips the steps whose result it finds.
+ *
+ * migrate --abort withdraws the order, and the conductor refuses it to any run that began before the abort. So the
+ * abort wins unless the cluster has committed a block by then. */
 #include "rpcd/conductorctl/canary.h"
 #include "rpcd/conductorctl/cluster/cluster.h"
 #include "rpcd/conductorctl/migrate/checks.h"
@@ -30,7 +33,8 @@ struct migration {
     const struct ctl_request *req;
     struct old_sequencer old;
     char successor[CTL_NAME_SIZE];
-    uint64_t block_time_ms, timeout_ms;
+    uint64_t begin_ms, block_time_ms, timeout_ms;
+    bool is_aborted;            /* Another operator has run migrate --abort meanwhile. */
     char why[MIGRATE_WHY_SIZE]; /* Why the last check has failed. */
 };
 
@@ -171,15 +175,30 @@ static bool is_old_host_reporting(struct migration *m)
     return is_reporting;
 }
 
+static bool order_migration(struct migration *m)
+{
+    char params[32];
+    snprintf(params, sizeof params, "[%" PRIu64 "]", clock_mono_ms() - m->begin_ms);
+    struct call call = {
+        .rpc = m->req->rpc, .method = "conductor_migrate", .params = params, .timeout_ms = CALL_TIMEOUT_SHORT_MS};
+    call_all(&call, 1);
+    cJSON_Delete(call.result);
+    m->is_aborted = call.failure == CALL_REFUSED && call.reason == REASON_CANCELLED;
+    snprintf(m->why, sizeof m->why, "%.400s", call_cause(&call));
+    return call.failure == CALL_SUCCEEDED;
+}
+
 /* Returns false if the sequencer certainly still runs. Without an answer, the stop may yet take effect. */
 static bool stop_old_sequencer(struct migration *m)
 {
     wait_for_next_block(m);
-    if (!is_old_host_reporting(m))
+    if (!is_old_host_reporting(m) || !order_migration(m))
         return false;
     const bool is_confirmed = old_sequencer_stop(&m->old);
+    /* The order makes the conductor check its op-node now. If an abort has come since the first one, it has seen the
+     * sequencer running, and has left it to this command to start it again. */
+    (void)order_migration(m);
     cJSON *result = NULL;
-    /* The pause makes the old host's conductor check its op-node now. Without it, the switch is only slower. */
     (void)ctl_call_within(NULL, m->req->rpc, "conductor_pause", "[]", CALL_TIMEOUT_SHORT_MS, &result);
     cJSON_Delete(result);
     const bool has_answered = old_sequencer_poll(&m->old);
@@ -187,12 +206,6 @@ static bool stop_old_sequencer(struct migration *m)
     if (has_answered && !m->old.is_running)
         printf("the sequencer of %s has stopped after block %" PRIu64 "\n", m->old.name, m->old.head_number);
     return is_confirmed || !has_answered || !m->old.is_running;
-}
-
-static bool has_block(const struct conductor_status *leader, const char *unused)
-{
-    (void)unused;
-    return leader->consensus_head.is_known;
 }
 
 /* A paused conductor replays nothing, so the old op-node's head shows gossip too. With a witness as the third voter, no
@@ -226,20 +239,37 @@ static int wait_for_gossip(const struct ctl_request *req, uint64_t first_number,
     return CTL_REFUSED;
 }
 
+/* Waits for the cluster's first block. The old sequencer runs again only if an abort has started it. */
+static bool find_first_block(struct migration *m, uint64_t *ret_number)
+{
+    for (const uint64_t end_ms = clock_mono_ms() + m->timeout_ms;; ctl_sleep_ms(CLUSTER_POLL_MS)) {
+        const bool was_stopped = !m->old.is_running;
+        struct conductor_status *leader = cluster_fetch_status(m->req);
+        const bool has_block = leader->consensus_head.is_known;
+        *ret_number = leader->consensus_head.number;
+        ctl_status_free(leader);
+        if (!has_block && was_stopped && old_sequencer_poll(&m->old) && m->old.is_running)
+            m->is_aborted = true;
+        if (has_block || m->is_aborted || clock_mono_ms() >= end_ms)
+            return has_block;
+    }
+}
+
 static int await_cluster(struct migration *m)
 {
-    struct conductor_status *leader = cluster_wait(m->req, has_block, NULL, m->timeout_ms);
-    const struct status_block head = {leader->consensus_head.is_known, leader->consensus_head.number, ""};
-    ctl_status_free(leader);
-    if (head.is_known)
-        return wait_for_gossip(m->req, head.number, m->timeout_ms);
+    uint64_t number;
+    if (find_first_block(m, &number))
+        return wait_for_gossip(m->req, number, m->timeout_ms);
     (void)fflush(stdout);
-    fprintf(stderr,
-            "conductorctl: the switch has failed: the cluster has committed no block in %" PRIu64
-            " s. conductorctl timeline shows why\n",
-            m->timeout_ms / 1000);
-    (void)migrate_go_back(m->req, &m->old);
-    return CTL_REFUSED;
+    if (m->is_aborted)
+        fprintf(stderr, "conductorctl: conductorctl migrate --abort has cancelled this migration\n");
+    else
+        fprintf(stderr,
+                "conductorctl: the switch has failed: the cluster has committed no block in %" PRIu64
+                " s. conductorctl timeline shows why\n",
+                m->timeout_ms / 1000);
+    return migrate_go_back(m->req, &m->old) == GO_BACK_TOO_LATE ? wait_for_gossip(m->req, number, m->timeout_ms)
+                                                                : CTL_REFUSED;
 }
 
 static int refuse_switch(struct migration *m)
@@ -251,7 +281,7 @@ static int refuse_switch(struct migration *m)
     if (has_begun)
         return await_cluster(m);
     (void)refuse(m->why);
-    if (!m->old.is_running)
+    if (!m->old.is_running && !m->is_aborted)
         fprintf(stderr,
                 "conductorctl: THE CHAIN IS STALLED, because the old sequencer is stopped. To start it again, run "
                 "conductorctl migrate --abort\n");
@@ -267,7 +297,7 @@ static int run_switch(struct migration *m)
     if (!check_following(m))
         return refuse_switch(m);
     printf("%s is ready, and has the blocks of %s\n", m->successor, m->old.name);
-    if (!transfer(m) || (m->old.is_running && !stop_old_sequencer(m)))
+    if (!transfer(m) || !(m->old.is_running ? stop_old_sequencer(m) : order_migration(m)))
         return refuse_switch(m);
     return await_cluster(m);
 }
@@ -281,8 +311,8 @@ static int continue_with_blocks(const struct migration *m, const struct conducto
         return refuse("TWO SEQUENCERS MAY BE RUNNING: the cluster has committed blocks, and this op-node sequences "
                       "without it. See " MANUAL_DIR "runbooks.md#split_brain");
     if (m->req->is_abort)
-        return refuse("the cluster has committed blocks. Follow 'Back to a single sequencer' in " MANUAL_DIR
-                      "migrate.md");
+        return refuse("the migration is complete, because the cluster has committed blocks. Follow 'Back to a single "
+                      "sequencer' in " MANUAL_DIR "migrate.md");
     printf("the cluster has committed blocks already\n");
     return wait_for_gossip(m->req, leader->consensus_head.number, m->timeout_ms);
 }
@@ -296,14 +326,16 @@ static int run(struct migration *m, const struct conductor_status *own, const st
     if (!old_sequencer_open(m->req, own, &m->old))
         return CTL_REFUSED;
     if (m->req->is_abort)
-        return migrate_go_back(m->req, &m->old) ? CTL_OK : CTL_REFUSED;
+        return migrate_go_back(m->req, &m->old) == GO_BACK_DONE ? CTL_OK : CTL_REFUSED;
     choose_successor(m, leader);
     return run_switch(m);
 }
 
 int ctl_migrate(const struct ctl_request *req)
 {
-    struct migration m = {.req = req, .timeout_ms = cluster_read_seconds_ms(req->timeout, TIMEOUT_DEFAULT_S)};
+    struct migration m = {.req = req,
+                          .begin_ms = clock_mono_ms(),
+                          .timeout_ms = cluster_read_seconds_ms(req->timeout, TIMEOUT_DEFAULT_S)};
     struct conductor_status *own = NULL;
     if (req->is_abort && req->word_count > 0) {
         fprintf(stderr, "conductorctl: migrate --abort takes no NAME\n");

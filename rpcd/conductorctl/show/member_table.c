@@ -58,7 +58,7 @@ void ctl_describe_halt(const struct status_halt *halt, char *ret, size_t size)
 void ctl_print_unposted(FILE *out, const struct conductor_status *status)
 {
     char blocks[DOCTOR_TEXT_SIZE] = "", posting[DOCTOR_FIX_SIZE] = "";
-    if (!batches_are_held_back(status))
+    if (!batches_wait_in_halt(status))
         return;
     batches_describe_unposted(status, blocks, sizeof blocks);
     batches_describe_posting(status, posting, sizeof posting);

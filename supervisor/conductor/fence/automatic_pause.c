@@ -145,6 +145,16 @@ static const char *find_refusal(const struct facts *f)
     return NULL;
 }
 
+bool fence_resume_risks_blocks(const struct facts *f)
+{
+    const struct outside_head *outside = &f->cluster.view.outside_head;
+    const struct accepted_loss *accepted = &f->controls.accepted_loss;
+    const bool is_accepted =
+        accepted->consensus_number == outside->consensus_number && accepted->number >= outside->block.number;
+    return facts_is_paused(f) && !facts_is_halted_by_order(f) && outside_head_exists(outside) &&
+           outside->has_quorum == 0 && !is_accepted;
+}
+
 struct resume_answer fence_answer_resume(const struct fence *fence, const struct facts *f, uint64_t asked_ns)
 {
     /* A resume is not allowed while op-node receives the blocks of a sequencer outside the cluster. The operator may

@@ -4,14 +4,23 @@
 
 /* Returns whether op-node can build blocks without asking a conductor. An op-node that is down counts, because its
  * service manager may restart it with its sequencer running. So does one that has no head yet, because op-node answers
- * calls before it starts its sequencer. A managed op-node always has a conductor, and starts stopped. */
+ * calls before it starts its sequencer. A managed op-node always has a conductor, and starts stopped.
+ *
+ * A stop alone does not hand the chain over. An operator also stops the sequencer to upgrade it, and it then returns
+ * with its old flags. So the veto ends only for a stop that goes with an order to migrate. */
 static bool may_sequence_alone(const struct facts *f)
 {
     const struct op_node *n = &f->node;
     if (n->is_managed || f->opts->raft_witness || f->opts->raft_replica)
         return false;
     const bool is_stopped = n->sequencer == SEQUENCER_IDLE && hash_is_known(n->health.unsafe_head.hash);
-    return (n->lacks_conductor || !n->has_answered) && !is_stopped;
+    return (n->lacks_conductor || !n->has_answered) && !(is_stopped && f->controls.migration_due_ns != 0);
+}
+
+bool fence_has_migration_lapsed(const struct facts *f)
+{
+    const struct msg_health *h = &f->node.health;
+    return h->sequencer_active == NODE_YES && h->checked_mono_ns > f->controls.migration_due_ns;
 }
 
 enum start_veto fence_own_veto(const struct facts *f)

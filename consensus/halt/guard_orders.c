@@ -1,0 +1,118 @@
+#include "consensus/halt/guard_orders.h"
+
+#include "consensus/core/core.h"
+#include "consensus/core/replication.h"
+#include "consensus/entries/identity.h"
+#include "consensus/halt/halt_superseded.h"
+#include "shared/base/clock.h"
+
+#include <stdio.h>
+
+/* ---- drains ---- */
+
+struct voter_state {
+    const char *failure; /* Why the voter does not help to commit blocks, or NULL if it does. */
+    bool is_ready;
+};
+
+static struct voter_state assess_voter(const struct core *core, const struct replication_report *replication,
+                                       uint64_t id)
+{
+    const uint64_t lag_ms = replication_find_member(replication, id).lag_ms;
+    const bool is_self = id == core->raft_id;
+    struct msg_status_report report;
+    uint64_t age_ms;
+    if (!peers_get_status_report(core->peers, id, clock_mono_ms(), &report, &age_ms) ||
+        (!is_self && !peers_is_connected(core->peers, id)))
+        return (struct voter_state){.failure = "is unreachable"};
+    if (replication_lags(lag_ms))
+        return (struct voter_state){.failure = "lags behind the Raft log"};
+    if (age_ms > LIMIT_UNREACHABLE_MS)
+        return (struct voter_state){.failure = "is unreachable"};
+    if (status_report_disk_hangs(&report))
+        return (struct voter_state){.failure = "has a disk that hangs"};
+    return (struct voter_state){.is_ready = report.reason == READY_OK};
+}
+
+/* A drain precedes maintenance, so its success must not suggest that a voter can be stopped while the quorum needs it.
+ * A cluster of one or two voters never has one to spare, which its operator knows. */
+static bool find_drain_loss(const struct core *core, const struct orders *orders, const char *name,
+                            char ret_text[TEXT_SIZE])
+{
+    const struct membership *all = core_membership(core);
+    const struct member *drained = identity_find_name(all, name);
+    struct replication_report replication;
+    char failed[SERVER_ID_SIZE] = "";
+    const char *failure = NULL;
+    unsigned voters = 0, other_working = 0, other_ready = 0;
+    bool is_working = false;
+    if (drained == NULL || drained->role != MEMBER_VOTER)
+        return false;
+    replication_get_report(core, clock_mono_ms(), &replication);
+    for (const struct member *m = all->members; m < all->members + all->count; m++) {
+        char own_name[SERVER_ID_SIZE];
+        if (m->role != MEMBER_VOTER)
+            continue;
+        const struct voter_state state = assess_voter(core, &replication, m->id);
+        core_server_name(core, m->id, own_name);
+        voters++;
+        if (m == drained) {
+            is_working = state.failure == NULL;
+        } else if (state.failure != NULL) {
+            failure = state.failure;
+            memcpy(failed, own_name, sizeof failed);
+        } else {
+            other_working++;
+            if (state.is_ready && !orders_is_drained(orders, own_name))
+                other_ready++;
+        }
+    }
+    if (other_ready == 0 && !orders_is_drained(orders, name))
+        snprintf(ret_text, TEXT_SIZE,
+                 "no voter but %.64s is ready, so the chain would stop (see conductorctl status). To drain it anyway, "
+                 "use --force",
+                 name);
+    else if (is_working && failure != NULL && other_working <= voters / 2)
+        snprintf(ret_text, TEXT_SIZE,
+                 "%.48s %s, so the chain would stop during the maintenance of %.48s. Repair or replace that voter "
+                 "first. To drain anyway, use --force",
+                 failed, failure, name);
+    return ret_text[0] != '\0';
+}
+
+/* ---- halts ---- */
+
+static bool is_superseded(const struct core *core, const struct halt_state *halts, const struct halt *halt)
+{
+    return halt_is_of_superseded_cluster(halt) || halt_superseded_find(core, halts->superseded) != NULL;
+}
+
+bool orders_have_successor(const struct core *core, const struct halt_state *halts, const struct halt *halt)
+{
+    const struct outside_head outside = outside_watch_find_published(core, &halts->outside);
+    return is_superseded(core, halts, halt) || (halt->kind == HALT_ORDERED && outside_head_shows_sequencer(&outside));
+}
+
+/* Blocks that appear during an ordered halt come from a sequencer that has replaced the cluster, so even their adoption
+ * would put two sequencers on one chain. In a halt by pausing they come from an override, which a resume ends. */
+static bool find_end_halt_loss(const struct core *core, const struct halt_state *halts, const struct halt *halt,
+                               char ret_text[TEXT_SIZE])
+{
+    const struct outside_head *outside = &halts->outside.head;
+    if (halt->kind == HALT_NONE)
+        return false;
+    if (is_superseded(core, halts, halt))
+        snprintf(ret_text, TEXT_SIZE, SUPERSEDED_REFUSAL_TEXT);
+    else if (outside_head_shows_sequencer(outside) && (halt->kind == HALT_ORDERED || outside->has_quorum == 0))
+        outside_head_describe_refusal(outside, ret_text);
+    return ret_text[0] != '\0';
+}
+
+bool orders_find_loss(const struct core *core, const struct halt_state *halts, const struct msg_order *m,
+                      const struct orders *orders, char ret_text[TEXT_SIZE])
+{
+    ret_text[0] = '\0';
+    if (m->order.verb == ORDER_VERB_DRAIN)
+        return find_drain_loss(core, orders, m->order.text, ret_text);
+    return m->order.verb == ORDER_VERB_END_HALT && find_end_halt_loss(core, halts, &orders->halt, ret_text);
+}
