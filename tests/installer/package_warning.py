@@ -34,6 +34,8 @@ def package(tree, offered, expiry_year=2999, update_code=0):
         (tree / name).mkdir(parents=True)
     for name in "package", "check-updates", "debian_parts.py", "debian/changelog.in":
         shutil.copy(PACKAGING / name, tree / "packaging" / name)
+    program = tree / "packaging/package"
+    program.write_text(program.read_text().replace("\nPATH=", f"\nPATH={tree}/bin:"))
     for name, script in STAND_INS.items():
         (tree / name).write_text(f"#!/bin/sh\n{script}\n")
         (tree / name).chmod(0o755)
