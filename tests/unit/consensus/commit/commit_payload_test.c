@@ -41,6 +41,18 @@ struct driver_view core_view(const struct core *core)
     return stub.view;
 }
 
+bool core_is_in_doubt(const struct core *core)
+{
+    (void)core;
+    return false;
+}
+
+const struct orders *core_find_newest_orders(const struct core *core, struct orders *ret_scratch)
+{
+    (void)ret_scratch;
+    return state_orders(core->state);
+}
+
 const struct storage_identity *storage_identity(const struct storage *s)
 {
     static const struct storage_identity RESUMED;

@@ -123,6 +123,7 @@ void fake_open(struct fake_node *f, const char *id, bool managed)
     f->opts.transfer_wait_ms = 12000;
     f->opts.window_payloads = 64;
     f->opts.window_bytes = 64 << 20;
+    f->opts.node_accepts_reorgs = true; /* Some tests have an unmanaged kona-node. */
     f->argv[0] = (char *)"op-node";
     f->opts.node_argv = managed ? f->argv : NULL;
     for (size_t i = 0; i < sizeof f->down / sizeof f->down[0]; i++)
