@@ -105,6 +105,10 @@ static void on_answer(void *ctx, int rc, const struct frame_hello *hello, const 
     struct address_question *q = ctx;
     (void)text;
     q->probe = NULL;
+    /* A failure is no answer. The conductor there may be restarting, or this machine's network may not be up yet. */
+    q->retry_ms = clock_boot_ms() + LIMIT_RETRY_MS;
+    if (rc == 0 || q->retry_ms >= q->deadline_ms)
+        q->deadline_ms = 0;
     if (rc != 0 || !identity_has_cluster(hello->cluster_id))
         return;
     if (!identity_is_same_cluster(hello->cluster_id, storage_identity(q->core->storage)->cluster_id)) {
@@ -124,7 +128,7 @@ void halt_superseded_close(struct superseded_state *s)
     }
 }
 
-static void ask_members(const struct core *core, struct superseded_state *s)
+static void open_questions(const struct core *core, struct superseded_state *s, uint64_t now_ms)
 {
     const struct membership *all = core_membership(core);
     halt_superseded_close(s);
@@ -136,17 +140,21 @@ static void ask_members(const struct core *core, struct superseded_state *s)
         if (identity_parse_address(all->members[i].address, name, host_port) != 0 ||
             strcmp(name, core->config.common.server_id) == 0)
             continue;
-        *q = (struct address_question){.core = core, .owner = s};
-        q->probe = peer_probe_start(core->peers, host_port, LIMIT_ASK_ADDRESS_MS, on_answer, q);
+        *q = (struct address_question){.core = core, .owner = s, .deadline_ms = now_ms + LIMIT_ASK_ADDRESS_MS};
+        memcpy(q->host_port, host_port, sizeof q->host_port);
     }
 }
 
-static bool awaits_answer(const struct superseded_state *s)
+/* Starts the attempts that are due, and returns whether any question is still open. */
+static bool ask_members(const struct core *core, struct superseded_state *s, uint64_t now_ms)
 {
-    for (const struct address_question *q = s->questions; q < s->questions + CLUSTER_SERVERS_MAX; q++)
-        if (q->probe != NULL)
-            return true;
-    return false;
+    bool is_any_open = false;
+    for (struct address_question *q = s->questions; q < s->questions + CLUSTER_SERVERS_MAX; q++) {
+        if (q->probe == NULL && now_ms >= q->retry_ms && now_ms < q->deadline_ms)
+            q->probe = peer_probe_start(core->peers, q->host_port, q->deadline_ms - now_ms, on_answer, q);
+        is_any_open = is_any_open || q->probe != NULL || now_ms < q->deadline_ms;
+    }
+    return is_any_open;
 }
 
 /* A rolling upgrade must neither wait nor halt the chain. If the leader's release does not answer whether the cluster
@@ -171,10 +179,10 @@ static void track_presence(struct core *core, struct superseded_state *s, uint64
     struct presence_input in = {.now_ms = now_ms,
                                 .height = core_known_height(core),
                                 .has_leader = core_view(core).leader_id != 0,
-                                .awaits_answer = awaits_answer(s)};
+                                .awaits_answer = ask_members(core, s, now_ms)};
     while (superseded_advance(&s->rule, &in)) {
-        ask_members(core, s);
-        in.awaits_answer = awaits_answer(s);
+        open_questions(core, s, now_ms);
+        in.awaits_answer = ask_members(core, s, now_ms);
         core_mark_dirty(core);
     }
     if (s->rule.presence != before)

@@ -16,7 +16,10 @@ struct superseded_state;
 struct address_question {
     const struct core *core;
     struct superseded_state *owner;
-    struct peer_probe *probe; /* NULL unless the question is open. */
+    char host_port[SERVER_ADDR_SIZE];
+    uint64_t deadline_ms;     /* 0 unless the question is open. */
+    uint64_t retry_ms;        /* When the next attempt is due. */
+    struct peer_probe *probe; /* The current attempt, or NULL. */
     /* The Raft ID of the member that has answered, if its release does not say whether the cluster is committing. */
     uint64_t earlier_release_id;
 };

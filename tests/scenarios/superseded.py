@@ -149,16 +149,18 @@ def acknowledged(s, nodes, since_ms):
     return sum(s.count(n, "acknowledged", since_ms) for n in nodes)
 
 
-@scenario(sim=NO_PEERS, **TIMING)
+@scenario(sim=["--sim=no_sync=1"], **TIMING)
 def a_thawed_majority_halts(s):
-    """The survivor answers late, and the old leader still acknowledges no block."""
+    """The survivor's consensus worker hangs, crashes and only then answers. The old leader acknowledges no block."""
+    for n in s.c.nodes:  # Only the survivor restarts, and its gossip then does not reach the others.
+        s.node_sim[n.index] = ["--sim=gossip_drop_out=100"]
     survivor, lost = recover_on_a_survivor(s, lose=lambda node: None)
     since_ms = wall_ms()
     survivor.kill_child("consensus", signal.SIGSTOP)
-    for n in lost:
+    for n in reversed(lost):  # The leader thaws last, so that it finds its quorum at once.
         n.kill_tree(signal.SIGCONT)
-    time.sleep(1)
-    survivor.kill_tree(signal.SIGCONT)
+    time.sleep(0.7)
+    survivor.kill_child("consensus")
     wait_superseded(lost)
     cl.wait_for(lambda: acknowledged(s, [survivor], since_ms) > 4, 30, "the new cluster to continue")
     assert acknowledged(s, lost, since_ms) == 0
