@@ -1,7 +1,7 @@
 """Plays of `run` for settings that 0.6.0 accepted. The first upgraded node must show the refusal, while the chain
 continues."""
 from releases import cl, run, use, wait_ready
-from two_sequencers import NEW, scene, staged
+from two_sequencers import NEW, scene, staged, upgrade_beside_a_stray_node
 
 
 def first_upgraded_node_refuses_an_open_port(old):
@@ -50,4 +50,6 @@ def first_upgraded_node_refuses_an_unmanaged_kona_node(old):
             s.c.wait_blocks(2, 30)
 
 
-PLAYS = first_upgraded_node_refuses_an_open_port, first_upgraded_node_refuses_an_unmanaged_kona_node
+PLAYS = (first_upgraded_node_refuses_an_open_port,
+         first_upgraded_node_refuses_an_unmanaged_kona_node,
+         upgrade_beside_a_stray_node)
