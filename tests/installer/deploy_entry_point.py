@@ -178,7 +178,7 @@ def test_the_life_of_three_hosts(bin_dir, tmp_path):
         write_list(m, int(time.time()))
         write_chain(m)
         for step in (set_up, two_operators, schedule_fork, repair_outage, lose_keys, refuse_an_open_port,
-                     refuse_a_second_cluster, retire_old_units):
+                     refuse_a_second_cluster, uninstall_beside_a_dead_voter, retire_old_units):
             step(m)
 
 
