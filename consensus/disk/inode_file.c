@@ -91,7 +91,7 @@ void inode_file_renew(int dir_fd, const uint8_t storage_id[STORAGE_UUID_BYTES])
 bool inode_file_shows_copy(int dir_fd, const uint8_t storage_id[STORAGE_UUID_BYTES])
 {
     struct image image;
-    struct inode present[FILE_COUNT];
+    struct inode present[FILE_COUNT] = {0};
     const int rc = disk_file_read(dir_fd, INODE_FILE, &image, sizeof image);
     if (rc != 0)
         return rc != -ENOENT;
