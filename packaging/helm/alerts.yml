@@ -392,7 +392,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Blocks of {{ $labels.job }} must reach L1 within {{ $value | humanizeDuration }}"
-          description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher. During a halt, it loads no blocks."
+          description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher, and whether a halt withholds the blocks."
           runbook: docs/runbooks.md#opconductorsequencingwindowclosing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowclosing
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowclosing{{ end }}'
@@ -413,7 +413,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The sequencing window of {{ $labels.job }} has expired"
-          description: "The op-nodes replace every new block with an empty one. That ends only with op-node's recover mode and a working op-batcher."
+          description: "The cluster sequences in op-node's recover mode, so blocks have no user transactions until op-batcher works again."
           runbook: docs/runbooks.md#opconductorsequencingwindowexpired
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowexpired
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowexpired{{ end }}'
@@ -424,7 +424,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The halt of {{ $labels.job }} keeps {{ $value }} blocks from L1"
-          description: "op-batcher loads no blocks during a halt, and op-node replaces these blocks when the sequencing window ends. `conductorctl status` says when, and how to post them."
+          description: "The halt withholds these blocks, or op-batcher has not posted them yet. op-node replaces them when the sequencing window ends. `conductorctl status` says when."
           runbook: docs/runbooks.md#opconductorhaltkeepsblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorhaltkeepsblocks{{ end }}'

@@ -2,6 +2,7 @@
 import time
 
 import failures
+from halted_batches import safe_number
 from network import SEQUENCERS, block, need, until
 
 WINDOW_SETTINGS = {"seq_window": 30, "channel": 2}

@@ -179,7 +179,7 @@ def start_migrate(s, old, *words):
 
 @scenario(**SINGLE)
 def a_stopped_single_sequencer_is_not_taken_over(s):
-    """Another member leads, and the operator stops the old sequencer for an upgrade. Only migrate starts the cluster."""
+    """Another member leads, and the old sequencer is stopped for an upgrade. Only migrate starts the cluster."""
     old, successor, _ = install(s)
     old.ctl("transfer", successor.name, successor.consensus_addr)
     since_ms = wall_ms()
