@@ -3,7 +3,7 @@ import time
 
 import failures
 from halted_batches import safe_number
-from network import SEQUENCERS, block, need, until
+from network import SEQUENCERS, block, need
 
 WINDOW_SETTINGS = {"seq_window": 30, "channel": 2}
 OUTAGE_S = 45  # How long op-batcher stays down after the expiry.
