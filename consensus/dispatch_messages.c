@@ -2,6 +2,7 @@
 
 #include "consensus/disk/event_file.h"
 #include "consensus/forward_calls.h"
+#include "consensus/halt/guard_orders.h"
 #include "consensus/load_certificates.h"
 #include "consensus/node.h"
 #include "consensus/rewind/adopt_head.h"
@@ -86,17 +87,14 @@ static void accept_lost_tail(struct node *n, const struct chan_msg *msg)
     core_reply(&n->core, msg->request_id, rc, NULL);
 }
 
-static void log_member_cost(const struct node *n, const struct msg_member_op *op)
+static void change_member(struct node *n, const struct chan_msg *msg)
 {
-    struct msg_cost req = {.operation = DISCARD_MEMBER};
-    struct msg_cost_result estimate;
-    if ((op->verb != MEMBER_REMOVE && op->verb != MEMBER_DEMOTE) || core_check_leader(&n->core) != 0)
-        return;
-    memcpy(req.member, op->id, sizeof req.member - 1);
-    cost_find(&n->core, &n->rewind, &req, &estimate);
-    if (estimate.rc == 0)
-        LOG_INFO("An operator asks to remove or demote a member", LOG_S("server", req.member),
-                 LOG_S("cost", estimate.cost.text));
+    char loss[TEXT_SIZE];
+    const struct msg_member_op *op = msg->body;
+    if (orders_find_removal_loss(&n->core, &n->halts, op, loss) && op->is_forced == 0)
+        core_reply(&n->core, msg->request_id, OC_ECONFLICT, loss);
+    else
+        member_changes_request(&n->core, &n->member_changes, msg);
 }
 
 static int on_rpcd_message(void *ctx, struct chan_msg *msg)
@@ -110,8 +108,7 @@ static int on_rpcd_message(void *ctx, struct chan_msg *msg)
         commit_request(&n->core, &n->commits, msg, channels->ring_open ? &channels->ring : NULL);
         return 0;
     case MSG_MEMBER_OP:
-        log_member_cost(n, msg->body);
-        member_changes_request(&n->core, &n->member_changes, msg);
+        change_member(n, msg);
         return 0;
     case MSG_ADOPT_HEAD:
         if (shadow_find_state(&n->core, &n->shadow, NULL).mode == SHADOW_OFF)

@@ -4,8 +4,11 @@
 #include "consensus/core/replication.h"
 #include "consensus/entries/identity.h"
 #include "consensus/halt/halt_superseded.h"
+#include "consensus/rewind/cost_request.h"
 #include "shared/base/clock.h"
+#include "shared/base/log.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 /* ---- drains ---- */
@@ -77,6 +80,37 @@ static bool find_drain_loss(const struct core *core, const struct orders *orders
                  "%.48s %s, so the chain would stop during the maintenance of %.48s. Repair or replace that voter "
                  "first. To drain anyway, use --force",
                  failed, failure, name);
+    return ret_text[0] != '\0';
+}
+
+/* ---- removals ---- */
+
+/* A dead member can always be removed, unless it is known to have blocks from outside the cluster. The cluster would
+ * forget those with the member, and start below them. */
+bool orders_find_removal_loss(const struct core *core, const struct halt_state *halts, const struct msg_member_op *op,
+                              char ret_text[TEXT_SIZE])
+{
+    const struct outside_head *outside = &halts->outside.head;
+    struct msg_cost req = {.operation = DISCARD_MEMBER};
+    struct msg_cost_result estimate;
+    const struct discard_cost *cost = &estimate.cost;
+    ret_text[0] = '\0';
+    if ((op->verb != MEMBER_REMOVE && op->verb != MEMBER_DEMOTE) || core_check_leader(core) != 0)
+        return false;
+    memcpy(req.member, op->id, sizeof req.member - 1);
+    cost_find(core, halts->outside.rewind, &req, &estimate);
+    if (estimate.rc != 0)
+        return false;
+    LOG_INFO("An operator asks to remove or demote a member", LOG_S("server", req.member), LOG_S("cost", cost->text));
+    if (op->verb != MEMBER_REMOVE)
+        return false;
+    if (outside_head_exists(outside) && outside->has_quorum == 0 && strcmp(outside->member, req.member) == 0)
+        outside_head_describe_refusal(outside, ret_text);
+    else if (cost->bound == COST_EXACT && cost->count > 0)
+        snprintf(ret_text, TEXT_SIZE,
+                 "only %.64s has the acknowledged blocks %" PRIu64 " to %" PRIu64 ". Let another op-node catch up. To "
+                 "give them up, use --force",
+                 req.member, cost->first, cost->first + cost->count - 1);
     return ret_text[0] != '\0';
 }
 

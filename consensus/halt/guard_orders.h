@@ -8,6 +8,9 @@
 /* Returns whether the order `m` risks a loss if it is applied to `orders`. If so, ret_text names that loss. */
 bool orders_find_loss(const struct core *core, const struct halt_state *halts, const struct msg_order *m,
                       const struct orders *orders, char ret_text[TEXT_SIZE]);
+/* The same for a change of the members. It also logs what a removal or demotion costs. */
+bool orders_find_removal_loss(const struct core *core, const struct halt_state *halts, const struct msg_member_op *op,
+                              char ret_text[TEXT_SIZE]);
 /* Returns whether another sequencer has continued the chain of this halted cluster. Its op-batcher must not be drawn
  * to this cluster, so the halt then withholds its blocks, whatever was ordered. */
 bool orders_have_successor(const struct core *core, const struct halt_state *halts, const struct halt *halt);

@@ -2,10 +2,19 @@
 
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
+#include "consensus/entries/identity.h"
 #include "consensus/rewind/rewind.h"
 #include "consensus/shadow/switch_control.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+
+static void remember_head(const struct core *core, const struct outside_head *head, struct outside_input *in)
+{
+    const struct membership *all = core_membership(core);
+    const struct member *owner = outside_head_shows_sequencer(head) ? identity_find_name(all, head->member) : NULL;
+    if (owner != NULL)
+        in->remembered[owner - all->members] = head->block;
+}
 
 static void collect_reports(const struct core *core, const struct outside_watch *watch, struct outside_input *in)
 {
@@ -18,6 +27,7 @@ static void collect_reports(const struct core *core, const struct outside_watch 
         if (!peers_get_status_report(core->peers, members->of[i].id, now_ms, &report, &age_ms))
             continue;
         in->accepted[i] = is_self ? watch->accepted : report.outside.accepted;
+        remember_head(core, &report.outside.head, in);
         /* This node's own report only repeats its history. */
         if (report.paused != 0 || (report.outside.was_paused != 0 && !is_self))
             member_set_add(&in->paused, i);
@@ -99,10 +109,8 @@ void outside_watch_on_status_report(struct core *core, struct outside_watch *wat
     if (head != NULL && head->number > watch->accepted.consensus_number &&
         !accepted_loss_is_current(&watch->accepted, head->number))
         watch->accepted = (struct accepted_loss){0};
-    report->outside =
-        (struct outside_report){.accepted = watch->accepted, .was_paused = was_paused(core, &watch->history)};
-    if (core_view(core).leader_ready)
-        report->outside.head = watch->head;
+    report->outside = (struct outside_report){
+        .head = watch->head, .accepted = watch->accepted, .was_paused = was_paused(core, &watch->history)};
 }
 
 struct outside_head outside_watch_find_published(const struct core *core, const struct outside_watch *watch)

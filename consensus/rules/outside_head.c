@@ -62,6 +62,11 @@ static void update_history(const struct outside_input *in, struct outside_histor
             w->has_counted_derived = false;
         note_head(in, &members->of[i], w);
         w->was_paused = member_set_has(in->paused, i) || (w->was_paused && !has_committed);
+        if (!hash_is_known(w->block.hash) && !hash_is_known(members->of[i].head.hash) &&
+            hash_is_known(in->remembered[i].hash)) {
+            w->block = in->remembered[i];
+            w->was_paused = true;
+        }
         if (w->block.number <= committed_number)
             w->commits_ahead = 0;
         else if (has_committed && w->commits_ahead < FORK_PROOF_COMMITS)

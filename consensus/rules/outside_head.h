@@ -22,7 +22,8 @@
  * But it counts only once in an interruption. After the sequencing window has expired, derivation never ends, and a
  * member whose L1 endpoint is a little faster would always be ahead.
  *
- * Every member keeps the history, so that it can apply the rule as soon as it is elected. */
+ * Every member keeps the history, so that it can apply the rule as soon as it is elected. One that restarts
+ * while the owner of the head is down learns that head from the others. */
 #ifndef OC_CONSENSUS_RULES_OUTSIDE_HEAD_H
 #define OC_CONSENSUS_RULES_OUTSIDE_HEAD_H
 
@@ -37,7 +38,9 @@ struct outside_input {
     bool is_interrupted; /* The cluster is halted, or its leader is paused. */
     bool commits_first;  /* This node's client is known to gossip no block whose commit has failed. */
     member_set paused;   /* The members that are paused, or have been since the last commit that they saw. */
-    struct accepted_loss accepted[CLUSTER_SERVERS_MAX]; /* From the members' reports, in their order. */
+    /* The next two are in the order of the members' reports. */
+    struct accepted_loss accepted[CLUSTER_SERVERS_MAX];
+    struct block_id remembered[CLUSTER_SERVERS_MAX]; /* The member's head, if another member waits for it. */
 };
 
 struct watched_head {

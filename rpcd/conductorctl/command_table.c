@@ -133,7 +133,8 @@ const struct command command_table[] = {
      .description = "Ends the pause of this conductor, including the initial pause of a new cluster, and a halt by "
                     "pausing. A halt that `halt` has ordered stays in force. The command is refused while a member has "
                     "blocks from outside the cluster that no quorum has.",
-     .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads.",
+     .risks = "The node can start sequencing, and stops a sequencer that runs on it while another node leads. With "
+              "`--force`, the blocks from outside the cluster are replaced, which is an unsafe reorg.",
      .examples = "conductorctl unpause seq-2\n"
                  "conductorctl unpause --all",
      .manual = "concepts.md#drain-pause-stop-and-halt"},
@@ -416,7 +417,8 @@ const struct command command_table[] = {
      .summary = "call any JSON-RPC method",
      .description = "Calls METHOD and prints its result. PARAMS-JSON is a JSON array, and defaults to `[]`. With "
                     "`--rpc`, you can also call op-node.",
-     .risks = "The call bypasses the safety checks and confirmation prompts of conductorctl.",
+     .risks = "The call skips the confirmation prompts, and the checks that `transfer` makes. The conductor's own "
+              "refusals still apply.",
      .examples = "conductorctl call conductor_leader\n"
                  "conductorctl call conductor_events '[null, 10]'",
      .manual = "reference/rpc.md"},

@@ -70,7 +70,7 @@ const struct ctl_option option_table[] = {
     {FORCE, "drain", "drain even if no other voter is ready, or the quorum needs this one"},
     {FORCE, "resume, unpause", "continue even if that forks the chain, or replaces blocks from outside the cluster"},
     {FORCE, "shadow hand-back", "proceed even if the op-nodes of a quorum lack committed blocks"},
-    {FORCE, "remove, demote", "proceed even if the cluster loses its quorum"},
+    {FORCE, "remove, demote", "proceed even if the cluster loses its quorum, or blocks that only this member has"},
     {FORCE, "node restart", "with --rolling, skip members that are unreachable or not ready"},
     {FORCE, "adopt-head, adopt-head majority", "discard committed blocks even if doctor does not recommend it"},
     {"--dry-run", NULL, NULL, false, FIELD(is_dry_run),

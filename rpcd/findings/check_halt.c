@@ -95,7 +95,8 @@ static void check_outside_head(struct doctor_report *r, const struct conductor_s
         conductor_status_find_sequencer(s) != NULL)
         return;
     snprintf(fix, sizeof fix,
-             "let the other op-nodes catch up, or transfer leadership to %.64s and run conductorctl adopt-head %" PRIu64
+             "let the other op-nodes catch up, or start %.64s if it is down, transfer leadership to it, and run "
+             "conductorctl adopt-head %" PRIu64
              " %s. To give up those blocks instead, run conductorctl unpause --force",
              s->outside_head.member, head->number, head->hash);
     doctor_add(r, DOCTOR_ERROR, FINDING_OUTSIDE_BLOCKS, fix,

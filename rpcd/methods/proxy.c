@@ -115,8 +115,8 @@ static bool asks_for_withheld_block(const struct rpc_call *call)
     return strtoull(block.at + 1, NULL, 16) > last; /* check_args() has found a hex number before the quote. */
 }
 
-/* Returns why the call must be refused, or NULL. Only the leader proxies read methods, because clients such as
- * op-batcher use them to find the active sequencer. */
+/* Returns why the call must be refused, or NULL. Only the leader, or the node that stands in for the sequencer,
+ * proxies read methods, because clients such as op-batcher use them to find the active sequencer. */
 static const char *find_refusal(const struct rpc_call *call)
 {
     const struct status *s = &call->app->status;

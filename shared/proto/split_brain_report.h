@@ -49,7 +49,7 @@ struct accepted_loss {
 };
 
 struct outside_report {
-    struct outside_head head; /* Consensus sets this field, on the leader only. */
+    struct outside_head head; /* Consensus sets this field. The leader's counts. */
     struct accepted_loss accepted;
     uint64_t was_paused; /* The sender has been paused since the last commit that it saw. Consensus sets this field. */
 };

@@ -238,7 +238,8 @@ const struct flag flag_table[] = {
      "Port on which the metrics server listens; 0 picks a free port.", FIELD(metrics_port)},
     /* ---- log ---- */
     {"log.level", FLAG_LEVEL, GROUP_LOG, NEED_NO, "LEVEL", "info",
-     "Log messages of this level and above: trace, debug, info, warn, error or crit.", FIELD_THAT(RELOADS, log_level)},
+     "Log messages of this level and above: trace, debug, info, warn, error or crit. The audit trail and failovers are "
+     "logged at every level.", FIELD_THAT(RELOADS, log_level)},
     {"log.format", FLAG_FORMAT, GROUP_LOG, NEED_NO, "FORMAT", "text",
      "Log format: terminal (human-readable), logfmt, json, or text (terminal if the log is coloured, otherwise "
      "logfmt). logfmtms and jsonms have millisecond timestamps.", FIELD(log_format)},

@@ -67,6 +67,7 @@ def test_installer(bin_dir):
         text = Ca(bin_dir, directory).ctl("invite", "sequencer-2")
         file = pathlib.Path(directory) / "invitation"
         file.write_text(text, encoding="ascii")
+        file.chmod(0o600)  # Otherwise the installer does that, and says so.
 
         def join(source, *args, text_in=""):
             done = subprocess.run([ROOT / "packaging/install", "--dry-run", "--yes", "--consensus-addr", "127.0.0.2",

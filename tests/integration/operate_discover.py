@@ -240,6 +240,8 @@ def test_described(clusters):
         read_all(d, lead, follower)
         check_routes(lead, follower)
         provoke_errors(d, lead, follower)
+        d.call(follower, "conductor_migrate", 0)
+        d.call(follower, "conductor_abortMigration")
         operate(d, c, lead, follower)
 
         node = next(n for n in c.nodes if n.call("conductor_stopped"))
@@ -257,6 +259,6 @@ def test_described(clusters):
         rewind(d, c)
         shadow(d, clusters)
         # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence and holes.
-        # superseded.py checks the description of another cluster.
+        # superseded.py checks the description of another cluster, and guarded_orders.py that of an outside head.
         assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
-        assert set(d.types) - d.seen_types == {"BlockRange", "Evidence", "OtherCluster"}, set(d.types) - d.seen_types
+        assert set(d.types) - d.seen_types == {"BlockRange", "Evidence", "OtherCluster", "OutsideHead"}

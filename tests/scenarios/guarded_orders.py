@@ -1,7 +1,7 @@
 """Orders that would lose blocks or stop the chain are refused, and a halt lets op-batcher post its last blocks."""
-import signal
 import time
 
+from operate_discover import Described
 from orders import halt, refusal, wait_level
 from scene import cl, scenario, wall_ms
 
@@ -133,6 +133,10 @@ def an_early_unpause_is_refused(s):
     assert "outside this cluster" in refusal(lead, "conductor_endHalt")
     assert "--force" in survivor.ctl("unpause", "--all", "--yes", code=1)
     assert "outside_blocks" in codes(lead)
+    described = Described(lead)
+    described.call(lead, "conductor_status")
+    assert "OutsideHead" in described.seen_types
+    assert "outside this cluster" in refusal(lead, "conductor_removeServer", survivor.name, 0)
     kept = s.sim(survivor)["head_hash"]
     s.switch_all(no_sync=0, gossip_drop_in=0)
     cl.wait_for(lambda: all(s.el_head(n) == top for n in s.c.nodes), 20, "the op-nodes to catch up")
@@ -144,21 +148,23 @@ def an_early_unpause_is_refused(s):
 
 @scenario()
 def a_restart_does_not_replace_the_blocks_of_an_override(s):
-    """All conductors restart unpaused, and the node with those blocks falls silent. Only --force gives them up."""
+    """The node with those blocks dies, and the others restart in turn, unpaused. Only --force gives them up."""
     survivor, top = override_ahead_of_the_others(s)
     lead = s.c.leader()
     lead.call("conductor_halt", "to forget the pauses")
-    for n in s.others(survivor):
-        s.node_sim[n.index] = NO_SYNC + ["--sim=gossip_drop_in=100"]
+    survivor.kill_tree()
+    since_ms = wall_ms()
+    for n in (*s.others(survivor, lead), lead):
+        s.node_sim[n.index] = NO_SYNC
         n.stop()
         s.start(n)
+        s.c.wait_leader(30)
         cl.wait_for(lambda n=n: (n.try_status() or {}).get("outside_head"), 20, f"{n.name} to hear of the blocks")
-    survivor.kill_tree(signal.SIGSTOP)
-    lead, since_ms = s.c.wait_leader(not_this=survivor), wall_ms()
+        time.sleep(1)  # It passes them on with its next status report.
+    lead = s.c.wait_leader()
     time.sleep(3)
     assert "outside this cluster" in lead.ctl("resume", "--yes", code=1) and not s.starts(since_ms)
     assert lead.status()["halt"]["withholds"]
-    survivor.kill_tree()
     s.c.note_forced()
     assert "THIS CAN FORK THE CHAIN" in lead.ctl("resume", "--force")
     cl.wait_for(lambda: s.c.head() > top, 60, "the cluster to replace the blocks")

@@ -50,6 +50,36 @@ def first_upgraded_node_refuses_an_unmanaged_kona_node(old):
             s.c.wait_blocks(2, 30)
 
 
-PLAYS = (first_upgraded_node_refuses_an_open_port,
+def a_halt_spans_an_upgrade_and_a_rollback(old):
+    """The halt of an old leader withholds, also for a new conductorctl, and one that posts does not prevent a
+    rollback."""
+    def restart_all(programs):
+        for n in s.c.nodes:
+            n.stop()
+            use(n, programs)
+            s.start(n)
+            n.wait_consensus()
+        return s.c.wait_leader(30)
+
+    with staged() as s:
+        for n in s.c.nodes:
+            use(n, old)
+        s.begin()
+        s.wait_moving(10)
+        leader = s.c.wait_sequencer()
+        leader.ctl("halt", "--yes", "--withhold")
+        assert "still withholds" in leader.ctl("halt", "--yes", "--post", code=1)
+        leader = restart_all(NEW)
+        assert leader.status()["halt"]["withholds"]
+        leader.ctl("halt", "--yes", "--post")
+        assert not leader.status()["halt"]["withholds"]
+        leader = restart_all(old)
+        assert leader.status()["halt"]["kind"] == "ordered"
+        leader.ctl("resume")
+        s.wait_moving(3)
+
+
+PLAYS = (a_halt_spans_an_upgrade_and_a_rollback,
+         first_upgraded_node_refuses_an_open_port,
          first_upgraded_node_refuses_an_unmanaged_kona_node,
          upgrade_beside_a_stray_node)

@@ -66,8 +66,9 @@ static bool is_final(const struct call *call)
  * made. `is_pending` says whether one of the calls may still take effect. */
 static void explain_failure(const struct conductor_status *status, const struct call *last, bool is_pending)
 {
-    static const char by_pausing[] = "To halt the chain anyway, run conductorctl pause on every node, then call "
-                                     "admin_stopSequencer on the leader's op-node";
+    static const char by_pausing[] =
+        "To halt the chain anyway, run conductorctl pause on every node, then call "
+        "admin_stopSequencer on the leader's op-node. Stop op-batcher if the last blocks must not reach L1";
     char why[ROUTE_TEXT_SIZE] = "";
     const enum route route = route_check(status, why);
     const char *step = NULL;
@@ -100,12 +101,21 @@ static void explain_failure(const struct conductor_status *status, const struct 
         fprintf(stderr, "conductorctl: %s\n", step);
 }
 
+/* An emergency halt must also work during an upgrade from 0.6.0, which always withholds and takes no such parameter. */
+static char *make_params(const struct ctl_request *req, const struct conductor_status *leader)
+{
+    cJSON *params = cJSON_CreateStringArray(&(const char *){req->reason != NULL ? req->reason : ""}, 1);
+    const bool can_post = field_get(leader->json, "outside_head") != NULL;
+    if ((req->is_withholding || req->is_posting) && can_post)
+        (void)cJSON_AddItemToArray(params, cJSON_CreateBool(req->is_withholding));
+    return cluster_print_params(params);
+}
+
 /* Asks the leader to record the halt, with retries, and returns whether the halt is recorded. `self` is the name of the
  * node at --rpc. `ret_leader` receives the leader's name. */
-static bool record_halt(const struct ctl_request *req, const char *self, const char *params,
-                        char ret_leader[CTL_NAME_SIZE])
+static bool record_halt(const struct ctl_request *req, const char *self, char ret_leader[CTL_NAME_SIZE])
 {
-    struct call call = {.rpc = req->rpc, .params = params, .timeout_ms = CALL_TIMEOUT_LONG_MS};
+    struct call call = {.rpc = req->rpc, .timeout_ms = CALL_TIMEOUT_LONG_MS};
     bool is_pending = false;
     for (unsigned tries = 0;; tries++) {
         struct conductor_status *status = cluster_wait(req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
@@ -116,7 +126,10 @@ static bool record_halt(const struct ctl_request *req, const char *self, const c
         if (can_try) {
             call.member = strcmp(status->node, self) != 0 ? status->node : NULL;
             call.method = "conductor_halt";
+            char *params = make_params(req, status);
+            call.params = params;
             call_all(&call, 1);
+            free(params);
             cJSON_Delete(call.result);
             is_recorded = call.failure == CALL_SUCCEEDED;
             if (may_take_effect(&call))
@@ -197,14 +210,6 @@ static void print_outcome(const struct ctl_request *req, const struct conductor_
                                               : "to end the halt: conductorctl resume");
 }
 
-static char *make_params(const struct ctl_request *req)
-{
-    cJSON *params = cJSON_CreateStringArray(&(const char *){req->reason != NULL ? req->reason : ""}, 1);
-    if (req->is_withholding || req->is_posting)
-        (void)cJSON_AddItemToArray(params, cJSON_CreateBool(req->is_withholding));
-    return cluster_print_params(params);
-}
-
 int ctl_halt(const struct ctl_request *req)
 {
     char self[CTL_NAME_SIZE], leader[CTL_NAME_SIZE];
@@ -224,10 +229,8 @@ int ctl_halt(const struct ctl_request *req)
         ctl_status_free(status);
         return CTL_REFUSED;
     }
-    char *params = make_params(req);
     snprintf(self, sizeof self, "%s", status->node);
-    const bool is_recorded = record_halt(req, self, params, leader);
-    free(params);
+    const bool is_recorded = record_halt(req, self, leader);
     ctl_status_free(status);
     if (!is_recorded)
         return CTL_REFUSED;
@@ -264,7 +267,11 @@ int ctl_halt(const struct ctl_request *req)
             "conductorctl: no block is committed any more, but the op-node of %s does not answer. Make sure that it "
             "has stopped: conductorctl node stop --node %s, if it is managed\n",
             leader, leader);
-    code = has_stopped(status, NULL) && unreported == NULL && !is_state_unknown ? CTL_OK : CTL_REFUSED;
+    const bool fails_to_post = req->is_posting && status->halt.withholds;
+    if (fails_to_post)
+        fprintf(stderr, "conductorctl: the halt still withholds its blocks. Transfer leadership to an upgraded node\n");
+    code =
+        has_stopped(status, NULL) && unreported == NULL && !is_state_unknown && !fails_to_post ? CTL_OK : CTL_REFUSED;
     ctl_status_free(status);
     return code;
 }

@@ -274,7 +274,7 @@ static int await_cluster(struct migration *m)
 
 static int refuse_switch(struct migration *m)
 {
-    /* The cluster may have taken over from a stopped sequencer during the checks. */
+    /* During the checks, another run or an unpause may have handed the chain to the cluster. */
     struct conductor_status *leader = cluster_fetch_status(m->req);
     const bool has_begun = leader->consensus_head.is_known && !m->old.is_running;
     ctl_status_free(leader);

@@ -111,7 +111,7 @@ UNCHECKED = {
     "accept-loss": "can be reorged out",
     "force-new-cluster": "Committed blocks that only the other nodes have are lost",
     "restore": "blocks that were committed after the backup can be lost",
-    "call": "bypasses the safety checks",
+    "call": "skips the confirmation prompts",
 }
 CHANGE_NO_CLUSTER = {"status", "leader", "active", "members", "events", "history", "timeline", "report", "settings",
                      "payload", "flashblocks", "doctor", "bench-disk", "node logs", "discarded", "backup", "token",
