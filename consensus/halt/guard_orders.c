@@ -121,17 +121,33 @@ static bool is_superseded(const struct core *core, const struct halt_state *halt
     return halt_is_of_superseded_cluster(halt) || halt_superseded_find(core, halts->superseded) != NULL;
 }
 
-bool orders_have_successor(const struct core *core, const struct halt_state *halts, const struct halt *halt)
+bool orders_have_successor(const struct core *core, const struct halt_state *halts, const struct orders *orders)
 {
     const struct outside_head outside = outside_watch_find_published(core, &halts->outside);
-    return is_superseded(core, halts, halt) || (halt->kind == HALT_ORDERED && outside_head_shows_sequencer(&outside));
+    return orders_name_successor(orders) || is_superseded(core, halts, &orders->halt) ||
+           (orders->halt.kind == HALT_ORDERED && outside_head_shows_sequencer(&outside));
+}
+
+bool orders_record_successor(const struct core *core, const struct halt_state *halts, struct orders *orders)
+{
+    static const struct order_command HALT = {.verb = ORDER_VERB_HALT,
+                                              .text = "a sequencer outside this cluster has continued the chain"};
+    const struct outside_history *history = &halts->outside.history;
+    /* Any member's resume ends a halt by pausing, so it must become an ordered one. */
+    if (orders->halt.kind == HALT_PAUSED && outside_history_shows_stranger(history))
+        return orders_apply(orders, &HALT, clock_wall_ms()) == ORDER_APPLIED;
+    if (orders->halt.kind != HALT_ORDERED || halt_is_of_superseded_cluster(&orders->halt))
+        return false;
+    return (history->built_number != 0 || halt_superseded_find(core, halts->superseded) != NULL) &&
+           orders_set_successor(orders);
 }
 
 /* Blocks that appear during an ordered halt come from a sequencer that has replaced the cluster, so even their adoption
  * would put two sequencers on one chain. In a halt by pausing they come from an override, which a resume ends. */
-static bool find_end_halt_loss(const struct core *core, const struct halt_state *halts, const struct halt *halt,
+static bool find_end_halt_loss(const struct core *core, const struct halt_state *halts, const struct orders *orders,
                                char ret_text[TEXT_SIZE])
 {
+    const struct halt *halt = &orders->halt;
     const struct outside_head *outside = &halts->outside.head;
     if (halt->kind == HALT_NONE)
         return false;
@@ -139,6 +155,10 @@ static bool find_end_halt_loss(const struct core *core, const struct halt_state 
         snprintf(ret_text, TEXT_SIZE, SUPERSEDED_REFUSAL_TEXT);
     else if (outside_head_shows_sequencer(outside) && (halt->kind == HALT_ORDERED || outside->has_quorum == 0))
         outside_head_describe_refusal(outside, ret_text);
+    else if (orders_name_successor(orders))
+        snprintf(ret_text, TEXT_SIZE,
+                 "a sequencer outside this cluster has continued the chain during this halt, so resuming can fork it. "
+                 "If that sequencer has stopped for good, use --force");
     return ret_text[0] != '\0';
 }
 
@@ -148,5 +168,5 @@ bool orders_find_loss(const struct core *core, const struct halt_state *halts, c
     ret_text[0] = '\0';
     if (m->order.verb == ORDER_VERB_DRAIN)
         return find_drain_loss(core, orders, m->order.text, ret_text);
-    return m->order.verb == ORDER_VERB_END_HALT && find_end_halt_loss(core, halts, &orders->halt, ret_text);
+    return m->order.verb == ORDER_VERB_END_HALT && find_end_halt_loss(core, halts, orders, ret_text);
 }

@@ -13,6 +13,9 @@ bool orders_find_removal_loss(const struct core *core, const struct halt_state *
                               char ret_text[TEXT_SIZE]);
 /* Returns whether another sequencer has continued the chain of this halted cluster. Its op-batcher must not be drawn
  * to this cluster, so the halt then withholds its blocks, whatever was ordered. */
-bool orders_have_successor(const struct core *core, const struct halt_state *halts, const struct halt *halt);
+bool orders_have_successor(const struct core *core, const struct halt_state *halts, const struct orders *orders);
+/* Writes that into the orders once it is certain, and returns whether they have changed. Members that restart would
+ * otherwise not know it until their op-nodes have caught up, or ever, if the successor is silent by then. */
+bool orders_record_successor(const struct core *core, const struct halt_state *halts, struct orders *orders);
 
 #endif

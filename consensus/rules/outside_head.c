@@ -1,6 +1,7 @@
 #include "consensus/rules/outside_head.h"
 
 #include "consensus/rules/l1_evidence.h"
+#include "consensus/rules/undo_rewind.h"
 #include "shared/base/min_max.h"
 
 /* How far a head can be from where it belongs for harmless reasons: a status report is older than the newest block, and
@@ -15,6 +16,12 @@ bool accepted_loss_is_current(const struct accepted_loss *loss, uint64_t consens
 {
     return loss->number != 0 && consensus_number >= loss->consensus_number &&
            consensus_number - loss->consensus_number < ACCEPTED_BLOCKS;
+}
+
+bool outside_history_shows_stranger(const struct outside_history *history)
+{
+    /* The last blocks of a member can arrive after its report that it has stopped. */
+    return history->foreign_rises > SLACK_BLOCKS + 1;
 }
 
 static struct watched_head find_watched(const struct outside_history *history, uint64_t member_id)
@@ -79,6 +86,9 @@ static bool is_discarded(const struct head_input *heads, const struct member_rep
     struct member_report last = *m;
     last.head = w->block;
     last.origin = w->origin;
+    /* The index does not know a block that kona-node has built on orphaned ones. No member sees its origin on L1. */
+    if (undo_rewind_allow_unsafe_head(heads, &w->block) == 0)
+        return true;
     return member_is_on_discarded(&last, heads->block_index) || l1_evidence_has_lost_own_origin(heads, &last);
 }
 
@@ -118,6 +128,7 @@ struct outside_head outside_head_find(const struct outside_input *in, struct out
     struct outside_head found = {0};
     uint64_t highest = 0;
 
+    const uint64_t built_before = history->built_number, rises_before = history->foreign_rises;
     update_history(in, history);
     for (unsigned i = 0; i < count; i++)
         if (accepted_loss_is_current(&in->accepted[i], in->consensus_number))
@@ -133,6 +144,9 @@ struct outside_head outside_head_find(const struct outside_input *in, struct out
                                       .is_safe = is_safe,
                                       .has_quorum = is_safe || is_followed_by_quorum(in, block->number)};
         *ret_member = i;
+        history->built_number = history->of[i].may_be_derived ? 0 : block->number;
     }
+    if (history->built_number != 0 && !in->is_any_sequencing)
+        history->foreign_rises = history->built_number > built_before ? rises_before + 1 : rises_before;
     return found;
 }

@@ -35,9 +35,10 @@ struct outside_input {
     uint64_t consensus_number; /* The consensus head once the whole log is applied. */
     /* The newest acknowledged block according to a leader that sequences, or 0 if there is no such leader. */
     uint64_t acknowledged_number;
-    bool is_interrupted; /* The cluster is halted, or its leader is paused. */
-    bool commits_first;  /* This node's client is known to gossip no block whose commit has failed. */
-    member_set paused;   /* The members that are paused, or have been since the last commit that they saw. */
+    bool is_interrupted;    /* The cluster is halted, or its leader is paused. */
+    bool commits_first;     /* This node's client is known to gossip no block whose commit has failed. */
+    bool is_any_sequencing; /* A member's recent report says that its op-node sequences. */
+    member_set paused;      /* The members that are paused, or have been since the last commit that they saw. */
     /* The next two are in the order of the members' reports. */
     struct accepted_loss accepted[CLUSTER_SERVERS_MAX];
     struct block_id remembered[CLUSTER_SERVERS_MAX]; /* The member's head, if another member waits for it. */
@@ -59,6 +60,9 @@ struct watched_head {
 struct outside_history {
     bool has_seen_commit, was_interrupted;
     uint64_t acknowledged_number;
+    /* The last result if a sequencer has certainly built that block, or else 0, and how often in a row it has risen
+     * while no member was sequencing. */
+    uint64_t built_number, foreign_rises;
     struct watched_head of[CLUSTER_SERVERS_MAX]; /* In the order of the members' reports. */
 };
 
@@ -66,6 +70,8 @@ struct outside_history {
  * member's position instead. */
 struct outside_head outside_head_find(const struct outside_input *in, struct outside_history *history,
                                       unsigned *ret_member);
+/* Returns whether the blocks come from a sequencer that is no member's, unlike those of an override. */
+bool outside_history_shows_stranger(const struct outside_history *history);
 /* Returns whether the operator's decision still applies at the consensus head `consensus_number`. */
 bool accepted_loss_is_current(const struct accepted_loss *loss, uint64_t consensus_number);
 

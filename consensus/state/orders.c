@@ -120,22 +120,32 @@ bool orders_set_replicas(struct orders *o, const struct orders *wanted)
     return set_field(o, o->replicas, wanted->replicas, sizeof o->replicas);
 }
 
-#define POSTING_SLOT(o) ((o)->unresumed_ids[CLUSTER_SERVERS_MAX - 1])
+#define HALT_MARK(o) ((o)->unresumed_ids[CLUSTER_SERVERS_MAX - 1])
 
 bool orders_post_blocks(const struct orders *o)
 {
-    return POSTING_SLOT(o) == ORDERS_POST_BLOCKS;
+    return HALT_MARK(o) == ORDERS_POST_BLOCKS;
 }
 
 void orders_begin_posting(struct orders *o)
 {
-    POSTING_SLOT(o) = ORDERS_POST_BLOCKS;
+    HALT_MARK(o) = ORDERS_POST_BLOCKS;
 }
 
 bool orders_set_posting(struct orders *o, bool is_posting)
 {
     const uint64_t mark = is_posting ? ORDERS_POST_BLOCKS : 0;
-    return set_field(o, &POSTING_SLOT(o), &mark, sizeof mark);
+    return set_field(o, &HALT_MARK(o), &mark, sizeof mark);
+}
+
+bool orders_name_successor(const struct orders *o)
+{
+    return HALT_MARK(o) == ORDERS_HAVE_SUCCESSOR;
+}
+
+bool orders_set_successor(struct orders *o)
+{
+    return set_field(o, &HALT_MARK(o), &(uint64_t){ORDERS_HAVE_SUCCESSOR}, sizeof(uint64_t));
 }
 
 bool orders_list_replica(const struct orders *o, const char *name)

@@ -29,15 +29,16 @@ struct control {
     uint64_t paused_go_ids[CLUSTER_SERVERS_MAX];
 };
 
-/* This mark uses a field that 0.6.0 stores and copies without looking at it, so a halt needs no new feature level, and
- * does not prevent a rollback. A halt that 0.6.0 has written lacks the mark, and so keeps withholding. */
+/* These marks use a field that 0.6.0 stores and copies without looking at it, so a halt needs no new feature level, and
+ * does not prevent a rollback. A halt without the first mark withholds its blocks, as all those of 0.6.0 do. */
 #define ORDERS_POST_BLOCKS UINT64_MAX
+#define ORDERS_HAVE_SUCCESSOR (UINT64_MAX - 1)
 
 struct orders {
     uint64_t serial; /* The number of orders entries so far. */
     struct halt halt;
     /* In a halt by pausing, the Raft IDs of the members that had not been resumed when the halt was written.
-     * In any halt, the last slot is ORDERS_POST_BLOCKS unless the halt withholds its blocks. */
+     * In any halt, the last slot can hold one of the marks above. */
     uint64_t unresumed_ids[CLUSTER_SERVERS_MAX];
     /* The names of the drained members, with "" in unused slots. Names are used because a member that loses its disk
      * gets a new Raft ID, but keeps its name. */
@@ -67,6 +68,9 @@ bool orders_post_blocks(const struct orders *o);
 void orders_begin_posting(struct orders *o);
 /* Sets that for a halt that is in force, and returns whether that has changed the orders. */
 bool orders_set_posting(struct orders *o, bool is_posting);
+/* These read and record that another sequencer or cluster has continued the chain during the halt. */
+bool orders_name_successor(const struct orders *o);
+bool orders_set_successor(struct orders *o);
 bool orders_list_replica(const struct orders *o, const char *name);
 bool orders_is_drained(const struct orders *o, const char *name);
 struct halt_drain_state orders_for_member(const struct orders *o, uint64_t raft_id, const char *name);

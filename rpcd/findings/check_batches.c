@@ -41,6 +41,8 @@ void batches_describe_posting(const struct conductor_status *s, char *buf, size_
                    "op-batcher cannot load them, because the halt withholds them. It may still post those that it has "
                    "already loaded: "
                    "stop it if none may reach L1. To let it load them: conductorctl halt --post");
+    else if (!s->has_leader)
+        phrase_add(buf, size, "op-batcher cannot load them without a leader, so restore the quorum before then");
     else
         phrase_add(buf, size,
                    "op-batcher can still load them, so keep it running until they are safe. To keep them from L1: "

@@ -13,8 +13,6 @@
 /* A request handler returns 0, a negative error code, or this value if the request is answered elsewhere. With an
  * error, the handler may also write a message to `ret_text`. */
 #define ANSWER_LATER 1
-/* How long after conductor_migrate the single sequencer may still run. */
-#define MIGRATION_STOP_MS 10000
 
 /* Answers a request. The supervisor's page is published first, so that an operator who has the answer sees the new
  * state. */
@@ -69,7 +67,7 @@ static int request_migration(struct conductor *c, uint64_t elapsed_ms, char *ret
         snprintf(ret_text, TEXT_SIZE, "conductorctl migrate --abort has cancelled this migration");
         return -ECANCELED;
     }
-    order_migration(c, MIGRATION_STOP_MS);
+    order_migration(c, LIMIT_NO_BLOCK_MS);
     return 0;
 }
 

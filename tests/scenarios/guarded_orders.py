@@ -54,7 +54,7 @@ def a_halt_by_pausing_posts_its_blocks(s):
     lead, top = halt_with_unposted_blocks(s, "paused")
     assert_posts(s, lead, top)
     lead.kill_tree()
-    assert_posts(s, s.c.wait_leader(not_this=lead), top)
+    assert_posts(s, s.c.wait_leader(40, not_this=lead), top)
 
 
 @scenario()

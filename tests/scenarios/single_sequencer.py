@@ -150,9 +150,8 @@ def a_switch_does_not_go_back_below_a_members_head(s):
     s.wait_moving(2)
 
 
-@scenario(**SINGLE)
-def a_resume_beside_a_single_sequencer_is_refused(s):
-    """The chain has gone back to a single sequencer, and the halted conductors still run."""
+def go_back_to_a_single_sequencer(s, halt):
+    """Returns the halted leader and the single sequencer."""
     for n in s.c.nodes:
         n.start_op_node("--sequencer.stopped")
     s.begin()
@@ -161,14 +160,40 @@ def a_resume_beside_a_single_sequencer_is_refused(s):
     single.stop()
     single.stop_op_node()
     single.start_op_node(NO_CONDUCTOR, "--sequencer.stopped")
-    lead.ctl("halt", "--yes")
+    halt(lead)
     cl.wait_for(lambda: s.el_head(single) == s.el_head(lead), 10, "the last block")
     single.node_call("admin_startSequencer", s.sim(single)["head_hash"])
     cl.wait_for(lambda: "has continued the chain" in " ".join(lead.ctl("doctor", code=None).split()), 20, "doctor")
+    return lead, single
+
+
+@scenario(**SINGLE)
+def a_resume_beside_a_single_sequencer_is_refused(s):
+    """That outlasts a restart after which no op-node runs."""
+    lead, single = go_back_to_a_single_sequencer(s, lambda node: node.ctl("halt", "--yes"))
     assert "from outside this cluster" in lead.ctl("resume", "--yes", code=1)
     assert "from outside this cluster" in refusal(lead, "conductor_endHalt")
     assert lead.status()["halt"]["withholds"] and not lead.call("admin_sequencerActive")
     assert "still withholds" in lead.ctl("halt", "--yes", "--post", code=1)
+    sequences_alone(s, single, 4)
+    for n in s.others(single):
+        n.stop()
+        n.stop_op_node()
+    for n in s.others(single):
+        s.start(n)
+    assert "has continued the chain" in s.c.wait_leader(40).ctl("resume", code=1)
+
+
+@scenario(**SINGLE)
+def a_single_sequencer_outlasts_a_halt_by_pausing(s):
+    """The halt becomes an ordered one, which no unpause ends."""
+    def halt(node):
+        node.ctl("pause", "--all", code=None)
+        node.node_call("admin_stopSequencer")
+
+    lead, single = go_back_to_a_single_sequencer(s, halt)
+    lead.call("conductor_resume")
+    assert "from outside this cluster" in lead.ctl("resume", code=1) and lead.status()["halt"]["withholds"]
     sequences_alone(s, single, 4)
 
 

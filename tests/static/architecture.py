@@ -81,7 +81,7 @@ MAY_INCLUDE = {
         "disk/retention": "disk",
         "recovery": "rules",
         "shadow": "core entries rules state",
-        "halt": "core entries rules shadow state",
+        "halt": "core entries rewind rules shadow state",
         "offline": "disk entries recovery state",
         "rewind": "core entries recovery rules state",
         "transfer": "core entries raft",

@@ -66,9 +66,8 @@ static bool is_final(const struct call *call)
  * made. `is_pending` says whether one of the calls may still take effect. */
 static void explain_failure(const struct conductor_status *status, const struct call *last, bool is_pending)
 {
-    static const char by_pausing[] =
-        "To halt the chain anyway, run conductorctl pause on every node, then call "
-        "admin_stopSequencer on the leader's op-node. Stop op-batcher if the last blocks must not reach L1";
+    static const char by_pausing[] = "To halt the chain anyway, run conductorctl pause on every node, then call "
+                                     "admin_stopSequencer on the leader's op-node";
     char why[ROUTE_TEXT_SIZE] = "";
     const enum route route = route_check(status, why);
     const char *step = NULL;
@@ -139,6 +138,9 @@ static bool record_halt(const struct ctl_request *req, const char *self, char re
                     status->halt.withholds ? "still withholds" : "DOES NOT WITHHOLD", call.problem);
         } else if (!is_recorded) {
             explain_failure(status, &call, is_pending);
+            if (req->is_withholding)
+                fprintf(stderr, "conductorctl: nothing keeps the last blocks from L1, so stop op-batcher now. Add "
+                                "--withhold again when you repeat the halt\n");
         }
         ctl_status_free(status);
         if (is_recorded && was_halted)
