@@ -41,7 +41,7 @@ oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
                    PRODUCT healthd/commands/replay_step.c healthd/commands/engine_api.c healthd/rpc/jsonrpc.c healthd/rpc/node_status.c
-                           healthd/commands/op_node_calls.c healthd/commands/op_node_start_stop.c
+                           healthd/commands/op_node_calls.c healthd/commands/op_node_recover_mode.c healthd/commands/op_node_start_stop.c
                            healthd/commands/op_node_commands.c healthd/commands/op_node_steps.c healthd/commands/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(forwarded_call PRODUCT rpcd/access/caller.c rpcd/access/forwarded_call.c

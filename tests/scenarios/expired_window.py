@@ -91,10 +91,11 @@ def recover_mode_precedes_every_start(s):
 @scenario(**CHAIN)
 def recover_mode_ends_after_a_restart_of_the_conductor(s):
     """The chain recovers while the conductor that has set the mode is down."""
-    lead = s.c.wait_sequencer()
     stop_batcher(s)
-    wait_mode(lead, True)
     wait_rewind(s)
+    s.wait_moving(10)  # Leadership can move at the expiry, if the leader's op-node is the first to see it.
+    lead = s.c.wait_sequencer()
+    wait_mode(lead, True)
     lead.stop()
     successor = s.c.wait_sequencer(not_this=lead)
     for node in s.others(lead):

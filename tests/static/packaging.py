@@ -81,6 +81,7 @@ def check_variables(errors):
 
 # Arguments of packaging/install, and what it must answer.
 DRY = ("--dry-run", "--yes", "--id", "a", "--consensus-addr", "127.0.0.2")
+OPEN = ("--set", "rpc.addr=127.0.0.2")  # A node that joins without an invitation has no tokens.
 INSTALLS = (
     (("--bootstrap",), "would set: OP_CONDUCTOR_RAFT_BOOTSTRAP=true"),
     (("--bootstrap", "--set", "metrics.enabled=true"), "would set: OP_CONDUCTOR_METRICS_ENABLED=true"),
@@ -97,13 +98,13 @@ INSTALLS = (
     (("--bootstrap", "--l1-rpc", "https://l1/key"), "would set: OP_CONDUCTOR_L1_RPC=(hidden)\n"),
     (("--bootstrap", "--l1-rpc", "wss://l1/key"), "would set: OP_CONDUCTOR_L1_RPC=(hidden)\n"),
     (("--bootstrap", "--l1-rpc", "l1/key"), "error: --l1-rpc is not an HTTP"),
-    (("--join", "b"), "would run: conductorctl --rpc http://b:8547 add-voter a 127.0.0.2:50050"),
-    (("--join", "b:1"), "--rpc http://b:1 "),
-    (("--join", "http://b"), "--rpc http://b:8547 "),
-    (("--join", "https://b/rpc"), "--rpc https://b/rpc "),
-    (("--join", "fe80::1"), "--rpc http://[fe80::1]:8547 "),
-    (("--join", "[fe80::1]"), "--rpc http://[fe80::1]:8547 "),
-    (("--join", "[fe80::1]:1"), "--rpc http://[fe80::1]:1 "),
+    ((*OPEN, "--join", "b"), "would run: conductorctl --rpc http://b:8547 add-voter a 127.0.0.2:50050"),
+    ((*OPEN, "--join", "b:1"), "--rpc http://b:1 "),
+    ((*OPEN, "--join", "http://b"), "--rpc http://b:8547 "),
+    ((*OPEN, "--join", "https://b/rpc"), "--rpc https://b/rpc "),
+    ((*OPEN, "--join", "fe80::1"), "--rpc http://[fe80::1]:8547 "),
+    ((*OPEN, "--join", "[fe80::1]"), "--rpc http://[fe80::1]:8547 "),
+    ((*OPEN, "--join", "[fe80::1]:1"), "--rpc http://[fe80::1]:1 "),
     (("--join", "b", "--bootstrap"), "error: --join and --bootstrap cannot be combined"),
     (("--join", "--yes"), "error: --join needs a value"),
     (("--bootstrap", "--id"), "error: --id needs a value"),
