@@ -15,11 +15,11 @@
 
 struct voter_state {
     const char *failure; /* Why the voter does not help to commit blocks, or NULL if it does. */
-    bool is_ready;
+    bool is_ready;       /* It sequences, or could take over. */
 };
 
 static struct voter_state assess_voter(const struct core *core, const struct replication_report *replication,
-                                       uint64_t id)
+                                       bool is_halted, uint64_t id)
 {
     const uint64_t lag_ms = replication_find_member(replication, id).lag_ms;
     const bool is_self = id == core->raft_id;
@@ -34,7 +34,10 @@ static struct voter_state assess_voter(const struct core *core, const struct rep
         return (struct voter_state){.failure = "is unreachable"};
     if (status_report_disk_hangs(&report))
         return (struct voter_state){.failure = "has a disk that hangs"};
-    return (struct voter_state){.is_ready = report.reason == READY_OK};
+    /* A halt hides whether a voter is ready, and leaves no chain to stop. */
+    if (is_halted)
+        return (struct voter_state){.is_ready = report.reason != READY_WITNESS && !core_is_replica(core, id)};
+    return (struct voter_state){.is_ready = report.reason == READY_OK || report.sequencing != 0};
 }
 
 /* A drain precedes maintenance, so its success must not suggest that a voter can be stopped while the quorum needs it.
@@ -56,7 +59,7 @@ static bool find_drain_loss(const struct core *core, const struct orders *orders
         char own_name[SERVER_ID_SIZE];
         if (m->role != MEMBER_VOTER)
             continue;
-        const struct voter_state state = assess_voter(core, &replication, m->id);
+        const struct voter_state state = assess_voter(core, &replication, orders->halt.kind >= HALT_PAUSED, m->id);
         core_server_name(core, m->id, own_name);
         voters++;
         if (m == drained) {

@@ -86,8 +86,9 @@ static bool is_discarded(const struct head_input *heads, const struct member_rep
     struct member_report last = *m;
     last.head = w->block;
     last.origin = w->origin;
-    /* The index does not know a block that kona-node has built on orphaned ones. No member sees its origin on L1. */
-    if (undo_rewind_allow_unsafe_head(heads, &w->block) == 0)
+    /* The index does not know a block that kona-node has built on orphaned ones. Only its origin on L1 would show
+     * that it is not such a block. */
+    if (undo_rewind_may_be_orphaned(heads->block_index, &w->block) && !l1_evidence_has_own_origin(heads, &last))
         return true;
     return member_is_on_discarded(&last, heads->block_index) || l1_evidence_has_lost_own_origin(heads, &last);
 }

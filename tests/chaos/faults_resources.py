@@ -12,6 +12,7 @@ import time
 from campaign import Fault, ROOT, WORKERS, child_of, cl, wall_ms
 import flood
 
+PIDFD_OPEN = 434
 PIDFD_GETFD = 438  # the number of the system call, on all architectures
 CONTROL_FD = 3  # of a worker's channel to the supervisor
 DIRECTIONS = {"reading": socket.SHUT_RD, "writing": socket.SHUT_WR, "both directions": socket.SHUT_RDWR}
@@ -31,7 +32,8 @@ def sockets_of(pid):
     """Copies of a process's sockets, by their numbers there. Needs root."""
     libc, found = ctypes.CDLL(None, use_errno=True), {}
     with contextlib.ExitStack() as copies:
-        pidfd = os.pidfd_open(pid)
+        pidfd = libc.syscall(PIDFD_OPEN, pid, 0)  # Not every build of Python has os.pidfd_open.
+        assert pidfd >= 0, os.strerror(ctypes.get_errno())
         copies.callback(os.close, pidfd)
         for number in map(int, os.listdir(f"/proc/{pid}/fd")):
             fd = libc.syscall(PIDFD_GETFD, pidfd, number, 0)

@@ -184,7 +184,7 @@ def old_disks_of_another_cluster(s):
                 "the halt on the old disks, and contact with the third")
     two[0].call("conductor_resume")
     cl.wait_for(lambda: all((n.status()["halt"] or {}).get("cause") == "superseded" for n in two), 30, "the second halt")
-    two[0].ctl("resume", "--yes")
+    two[0].ctl("resume", "--force")
     s.wait_moving(5, 60)
     wait_outside(third, "It keeps its log")
     assert "move its storage directory away" in third.ctl("doctor", code=4)
