@@ -330,6 +330,9 @@ static void look(struct world *w)
     operator_put_clients_back(w);
     for (unsigned i = 0; i < w->host_count; i++)
         accept_loss(w, &w->hosts[i]);
+    for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
+        if (h->must_resume_again)
+            supervisor_admin(h, ADMIN_RESUME, "");
     for (unsigned i = 0; i < w->host_count; i++)
         if (w->hosts[i].leave_ms != 0 && w->hosts[i].leave_ms <= w->now_ms)
             switch_off(&w->hosts[i]);

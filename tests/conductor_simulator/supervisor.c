@@ -52,6 +52,9 @@ static int on_send(void *ctx, enum proc_role to, enum msg_type type, uint64_t re
         check_transfer(h, find_name(h->world, ((const struct msg_transfer *)body)->target_id));
     if (type == MSG_ADMIN_RESULT && h->refusal.caller != 0 && request_id == h->refusal.request_id)
         channel_send(h, SUP_TO_RPC, type, request_id, body, spec->body_bytes, -1);
+    if (type == MSG_ADMIN_RESULT &&
+        strstr(((const struct msg_admin_result *)body)->text, "outside this cluster") != NULL)
+        h->must_resume_again = true;
     if (to != ROLE_RPCD)
         channel_send(h, to == ROLE_CONSENSUS ? SUP_TO_CONS : SUP_TO_HEALTH, type, request_id, body, spec->body_bytes,
                      fd);
@@ -218,6 +221,8 @@ void supervisor_admin(struct host *h, enum admin_verb verb, const char *id)
     if (verb == ADMIN_TRANSFER || verb == ADMIN_TRANSFER_TO || verb == ADMIN_STOP)
         truth_note_order(h);
     check_orders_note_call(h, verb);
+    if (verb == ADMIN_PAUSE || verb == ADMIN_RESUME)
+        h->must_resume_again = false;
     h->resumed |= verb == ADMIN_RESUME;
     h->world->was_resumed |= verb == ADMIN_RESUME;
     (void)conductor_on_message(h->conductor, clock_mono_ns(), &msg);

@@ -239,9 +239,10 @@ struct host {
     uint64_t takeover_ms; /* when it last told healthd to start the sequencer */
     uint32_t last_verb;   /* of its commands that bring blocks */
     bool leaving, left;
-    uint64_t restart_ms; /* when an operator ends a stop; 0: not planned */
-    bool resumed;        /* by an operator, ever */
-    bool must_resume;    /* as soon as it is up */
+    uint64_t restart_ms;    /* when an operator ends a stop; 0: not planned */
+    bool resumed;           /* by an operator, ever */
+    bool must_resume;       /* as soon as it is up */
+    bool must_resume_again; /* A resume was refused until blocks from outside the cluster are adopted. */
     /* consensus */
     struct node *node;
     struct storage storage;
