@@ -60,7 +60,9 @@ def drained(op, n):
 def drain(op):
     """drain the leader, restart it, undrain"""
     old = op.leader
-    op.ctl("drain", name(old), says=[f"{name(old)} is drained"])
+    if op.down:
+        op.ctl("drain", name(old), code=1, says=["is unreachable", "--force"])
+    op.ctl("drain", name(old), *(["--force"] if op.down else []), says=[f"{name(old)} is drained"])
     op.require(old not in op.stack.leaders(), "drain has returned while the node leads")
     op.goes_on()
     if op.down:

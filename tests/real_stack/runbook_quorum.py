@@ -150,7 +150,11 @@ def different_heads(stack, outcome, procedure):
             call("node", n, "opp2p_blockPeer", stack.commands.peer_ids[peer])
             call("node", n, "opp2p_disconnectPeer", stack.commands.peer_ids[peer])
         wait_blocks([survivor], 4)
-    first.step("unpause", [survivor])
+    try:
+        first.step("unpause", [survivor])
+        outcome.require(False, "unpause has not refused")
+    except ValueError as refusal:
+        outcome.require("from outside this cluster" in str(refusal), str(refusal))
     need("op-node to restart", lambda: not stack.active() and (s := sync_status(survivor)) and s["unsafe_l2"]["number"])
     outcome.require(len(set(map(head, SEQUENCERS))) == len(SEQUENCERS), "two op-nodes have the same head")
     time.sleep(REACTION_S)
@@ -158,6 +162,7 @@ def different_heads(stack, outcome, procedure):
     name, address = member(survivor)
     procedure.step("transfer", [survivor], NAME=name, ADDRESS=address)
     procedure.step("adopt-head", [survivor], NUMBER=top["number"], HASH=top["hash"])
+    procedure.step("unpause", [survivor])
     for n in others:
         for peer in set(SEQUENCERS) - {n}:
             call("node", n, "opp2p_unblockPeer", stack.commands.peer_ids[peer])
