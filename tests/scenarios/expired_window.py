@@ -53,10 +53,9 @@ def expect_start_in_recover_mode(s, node):
 
 
 @pytest.mark.other_clients("kona", "base")
-@scenario(**CHAIN)
+@scenario(**NO_BATCHER)
 def an_expired_window_ends_by_itself(s):
     """The first rewind is the only one. A mode that an operator has set on another node stays on."""
-    stop_batcher(s)
     expect_blocks_stay(s, wait_rewind(s), count=40)
     lead = s.c.wait_sequencer()
     assert all(modes(lead))
