@@ -27,7 +27,8 @@ static void collect_reports(const struct core *core, const struct outside_watch 
         if (!peers_get_status_report(core->peers, members->of[i].id, now_ms, &report, &age_ms))
             continue;
         in->accepted[i] = is_self ? watch->accepted : report.outside.accepted;
-        if (report.sequencing != 0 && members->of[i].is_recent)
+        /* A paused conductor leaves its sequencer running when it ends. */
+        if (report.sequencing != 0 && (members->of[i].is_recent || report.paused != 0))
             in->is_any_sequencing = true;
         remember_head(core, &report.outside.head, in);
         /* This node's own report only repeats its history. */

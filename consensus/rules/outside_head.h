@@ -37,7 +37,7 @@ struct outside_input {
     uint64_t acknowledged_number;
     bool is_interrupted;    /* The cluster is halted, or its leader is paused. */
     bool commits_first;     /* This node's client is known to gossip no block whose commit has failed. */
-    bool is_any_sequencing; /* A member's recent report says that its op-node sequences. */
+    bool is_any_sequencing; /* A member's op-node sequences, as far as its reports show. */
     member_set paused;      /* The members that are paused, or have been since the last commit that they saw. */
     /* The next two are in the order of the members' reports. */
     struct accepted_loss accepted[CLUSTER_SERVERS_MAX];

@@ -195,6 +195,10 @@ def a_single_sequencer_outlasts_a_halt_by_pausing(s):
     lead.call("conductor_resume")
     assert "from outside this cluster" in lead.ctl("resume", code=1) and lead.status()["halt"]["withholds"]
     sequences_alone(s, single, 4)
+    single.node_call("admin_stopSequencer")
+    top = s.el_head(single)
+    lead.ctl("resume", "--force")  # The quorum has its blocks, so none is replaced.
+    cl.wait_for(lambda: s.c.head() > top + 2, 60, "the cluster to continue")
 
 
 def start_migrate(s, old, *words):

@@ -243,7 +243,7 @@ def leader_slow_but_alive(s):
 
 
 @pytest.mark.other_clients("follow", "elsync", "kona", "base")
-@scenario(form=False, kinds={i: OutsideNode for i in range(3)})
+@scenario(form=False, kinds={i: OutsideNode for i in range(3)}, flags=["--node.accept-unsafe-reorgs"])
 def op_node_that_is_not_ours_dies(s):
     """An op-node that op-conductor does not run itself dies. The conductor notices by the closed connections, before
     the next health check."""
