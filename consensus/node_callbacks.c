@@ -309,13 +309,19 @@ static void on_peer_progress(void *ctx, uint64_t id)
 static void on_peer_block_requested(void *ctx, uint64_t from_id, const struct block_id *block)
 {
     struct node *n = ctx;
-    serve_on_request(&n->core, &n->backfill, from_id, block);
+    serve_on_block_request(&n->core, &n->backfill, from_id, block);
+}
+
+static void on_peer_run_requested(void *ctx, uint64_t from_id, const struct run_request *request)
+{
+    struct node *n = ctx;
+    serve_on_run_request(&n->core, &n->backfill, from_id, request);
 }
 
 static int on_peer_block_received(void *ctx, uint64_t from_id, uint64_t number, struct entry *e)
 {
     struct node *n = ctx;
-    int rc = fetch_on_payload(&n->core, &n->backfill, from_id, number, e);
+    int rc = fetch_on_payload(&n->core, &n->backfill, from_id, number, e, clock_mono_ns());
     if (rc != 0)
         warn_rejected(ctx, "a retained payload", rc);
     return rc;
@@ -337,6 +343,7 @@ struct peers_events node_peers_events(struct node *n)
         .added_elsewhere = on_peer_added_elsewhere,
         .progress = on_peer_progress,
         .block_requested = on_peer_block_requested,
+        .run_requested = on_peer_run_requested,
         .block_received = on_peer_block_received,
         .other_cluster = on_peer_in_other_cluster,
     };

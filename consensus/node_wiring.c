@@ -45,7 +45,7 @@ void node_wire(struct node *n)
     n->rewind.acknowledgements = &n->commits.acknowledgements;
     n->member_changes.last_blocks = &n->last_blocks;
     n->backfill.rewind = &n->rewind;
-    n->exports.backfill = &n->backfill;
+    n->member_changes.backfill = n->exports.backfill = &n->backfill;
     n->formation.changes = &n->member_changes;
     n->formation.restart_raft = restart_raft;
     n->formation.ctx = n;

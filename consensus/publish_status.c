@@ -74,6 +74,9 @@ static void fill_retention(const struct node *n, struct page_consensus *page)
         retained_is_on_disk(&n->core) ? n->backfill.retained.disk.cap_bytes : n->core.config.window_bytes;
     page->index_is_capped = retained_index_is_capped(&n->core, &n->backfill);
     page->retained_is_capped = retained_is_capped(&n->core, &n->backfill) || page->index_is_capped != 0;
+    page->copies = n->backfill.copies.result;
+    if (page->copies.awaited_id != 0)
+        core_server_name(&n->core, page->copies.awaited_id, page->awaited_member);
     page->retained_damaged_total = n->backfill.retained.disk.damaged_total;
     page->quarantine_bytes = n->backfill.retained.disk.quarantine_bytes;
     memcpy(page->quarantines, block_index_quarantines(state_block_index(n->core.state)), sizeof page->quarantines);

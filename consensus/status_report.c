@@ -82,6 +82,8 @@ void node_on_status_report(struct node *n, const struct msg_status_report *repor
     add_disk_space(n, clock_mono_ms(), &completed.outlook);
     completed.branch.rederived = n->rewind.rederivation.block;
     completed.retained_from = retained_first_to_report(&n->core, &n->backfill);
+    copies_count(&n->core, &n->backfill, clock_mono_ms());
+    completed.payloads = n->backfill.copies.own;
     completed.applied_index = core_view(&n->core).applied_index;
     completed.shadow = n->shadow.report;
     halt_superseded_on_status_report(&n->core, &n->superseded, &completed);

@@ -2,195 +2,218 @@
 
 #include "consensus/backfill/backfill.h"
 #include "consensus/core/core.h"
-#include "consensus/entries/level.h"
 #include "consensus/rewind/rewind.h"
+#include "shared/base/clock.h"
 #include "shared/base/min_max.h"
 
-#define ROUND_BYTES ((size_t)1 << 20)
-#define ROUND_MAX_MS 5000
-#define LOOK_AHEAD_BLOCKS 256
-/* If no member could deliver a payload, all are asked again after a delay within these bounds. One of them may have
- * been starting, or may have fetched the payload meanwhile. */
+#define RUN_MS 2000
+#define RUN_MIN_BLOCKS 16
+#define RUN_GROWTH_MAX 8    /* The next blocks may be far larger, so one fast run does not make the next endless. */
+#define ARRIVAL_MAX_MS 5000 /* The longest wait for the next payload. */
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
+/* Nothing is acknowledged while this much waits for the disk. With the window, that bounds the memory of a fetch. */
+#define UNWRITTEN_MAX_BYTES ((uint64_t)4 << 20)
 
-static bool should_fetch(const struct core *core, const struct backfill *backfill, uint64_t number)
-{
-    return retained_should_have(core, backfill, number) && retained_has_room(backfill, number);
-}
+/* ---- choosing a run ---- */
 
-/* Returns the number of the next payload to fetch. Normally that is the newest missing one, so fetching proceeds
- * downwards, and cannot get past a payload that every member has lost. If the op-nodes are stuck below the consensus
- * head and can derive no more blocks from L1, the payloads just above the highest op-node head are therefore fetched
- * first. Each one that is fetched lets the op-nodes advance, so that a rewind would discard one block fewer. */
-static uint64_t find_missing(const struct core *core, const struct backfill *backfill)
-{
-    const uint64_t newest = retained_first(core, backfill) - 1,
-                   next = backfill->rewind->recovery.watch.highest.number + 1;
-    const bool is_l1_exhausted = backfill->rewind->recovery.watch.is_l1_exhausted;
-    for (uint64_t number = next; is_l1_exhausted && number < newest && number - next < LOOK_AHEAD_BLOCKS; number++)
-        if (!retained_has_number(core, number))
-            return should_fetch(core, backfill, number) ? number : newest;
-    return newest;
-}
-
-static bool is_due(const struct core *core, const struct backfill *backfill)
-{
-    return !backfill->retained.is_scanning && !backfill->retained.disk.is_loading &&
-           should_fetch(core, backfill, find_missing(core, backfill));
-}
-
-static bool can_answer(const struct core *core, uint64_t id)
+static bool is_source(const struct core *core, const struct fetch_backoff *backoff, uint64_t id, uint64_t now_ms)
 {
     return id != core->raft_id && peers_is_connected(core->peers, id) &&
-           peers_announced_level(core->peers, id) >= LEVEL_RETAINED_PAYLOADS;
+           (backoff->member_id != id || now_ms >= backoff->until_ms);
 }
 
-/* Returns the member to ask for payloads, after skipping the first `skip` members that could be asked. Returns 0 if
- * none is left. The leader comes last, because its connections carry the commits. */
-static uint64_t choose_member(const struct core *core, unsigned skip)
+/* The leader comes after the followers, because its links carry the commits. The members that send only single payloads
+ * come last. */
+static uint64_t rank_source(const struct core *core, uint64_t id)
 {
-    const struct driver_view view = core_view(core);
-    for (unsigned i = 0; i < view.membership->count; i++) {
-        uint64_t id = view.membership->members[i].id;
-        if (id == view.leader_id || !can_answer(core, id))
+    uint64_t rank = peers_link_quality(core->peers, id).round_trip_ms;
+    if (id == core_view(core).leader_id)
+        rank += UINT64_C(1) << 16;
+    if (!peers_serves_runs(core->peers, id))
+        rank += UINT64_C(1) << 17;
+    return rank;
+}
+
+/* Lists the members that may be asked, with the best first. */
+static unsigned list_sources(const struct core *core, const struct payload_fetch *f, uint64_t now_ms,
+                             uint64_t ret_ids[CLUSTER_SERVERS_MAX])
+{
+    const struct membership *all = core_view(core).membership;
+    unsigned count = 0;
+    for (unsigned i = 0; i < all->count; i++) {
+        const uint64_t id = all->members[i].id;
+        if (!is_source(core, &f->backoffs[i], id, now_ms))
             continue;
-        if (skip == 0)
-            return id;
-        skip--;
+        unsigned at = count++;
+        for (; at > 0 && rank_source(core, ret_ids[at - 1]) > rank_source(core, id); at--)
+            ret_ids[at] = ret_ids[at - 1];
+        ret_ids[at] = id;
     }
-    return skip == 0 && can_answer(core, view.leader_id) ? view.leader_id : 0;
+    return count;
 }
 
-static void back_off(struct payload_fetch *f, uint64_t now_ms)
+static struct fetch_plan plan_from(const struct core *core, const struct backfill *backfill, uint64_t from,
+                                   uint64_t now_ms)
 {
-    /* The delay grows only if some member was actually asked. */
-    f->backoff_ms = f->backoff_ms == 0 || f->failed_members == 0 ? BACKOFF_MIN_MS : 2 * f->backoff_ms;
-    if (f->backoff_ms > BACKOFF_MAX_MS)
-        f->backoff_ms = BACKOFF_MAX_MS;
-    f->until_ms = now_ms + f->backoff_ms;
-    f->failed_members = 0;
+    const struct payload_holdings own = retained_holdings(core, backfill);
+    uint64_t ids[CLUSTER_SERVERS_MAX];
+    if (payload_gaps_last(&own.gaps) < max_u64(from, own.wanted_from))
+        return (struct fetch_plan){0};
+    const unsigned count = list_sources(core, &backfill->fetch, now_ms, ids);
+    const struct fetch_plan plan = payload_copies_plan_fetch(&backfill->copies.holders, &own, ids, count, from);
+    /* The last of too many gaps also spans payloads that are present, which would be fetched again and again. */
+    return plan.member_id != 0 && retained_lacks(core, plan.blocks.first) ? plan : (struct fetch_plan){0};
 }
 
-/* Returns how many payloads to request together. They should total about ROUND_BYTES, as estimated from the size of the
- * last payload received. The leader is asked for only one, because its answers share a connection with new entries, and
- * a commit may have to wait for them. */
-static size_t find_round_size(const struct core *core, const struct payload_fetch *f)
+static struct fetch_plan plan_run(const struct core *core, const struct backfill *backfill, uint64_t now_ms)
 {
-    if (f->member_id == core_view(core).leader_id || f->block_bytes == 0 || f->block_bytes > ROUND_BYTES)
-        return 1;
-    return min_u64(ROUND_BYTES / f->block_bytes, FETCH_BLOCKS_MAX);
+    const uint64_t needed = backfill->rewind->op_node_head.number + 1;
+    struct fetch_plan plan = plan_from(core, backfill, needed, now_ms);
+    if (plan.blocks.first != needed)
+        plan = plan_from(core, backfill, backfill->copies.holders.unsafe_from, now_ms);
+    return plan.member_id != 0 ? plan : plan_from(core, backfill, 1, now_ms);
 }
 
-static void begin_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
+/* ---- a run ---- */
+
+static void begin_run(struct payload_fetch *f, struct fetch_plan plan, uint64_t now_ns)
+{
+    const bool is_same_source =
+        plan.member_id == f->run.member_id && !f->has_timed_out && now_ns / MS_NS < f->timeout_ms;
+    fetch_window_begin(&f->window, is_same_source ? f->window.size_bytes : 0);
+    const uint64_t blocks = max_u64(is_same_source ? f->run_blocks : 0, RUN_MIN_BLOCKS);
+    plan.blocks.last = plan.blocks.first + min_u64(plan.blocks.last - plan.blocks.first, blocks - 1);
+    f->state = FETCH_RECEIVING;
+    f->run = plan;
+    /* The clock makes the ID differ from those that this member has used before a restart. */
+    f->run_id = max_u64(f->run_id + 1, now_ns);
+    f->next = plan.blocks.first;
+    f->acknowledged = 0;
+    f->has_timed_out = false;
+    f->began_ms = now_ns / MS_NS;
+    f->timeout_ms = f->began_ms + ARRIVAL_MAX_MS;
+}
+
+static void acknowledge(struct core *core, struct payload_fetch *f, uint64_t now_ns)
+{
+    struct block_id block;
+    const struct run_request request = {.id = f->run_id,
+                                        .blocks = {f->next, f->run.blocks.last},
+                                        .received_bytes = f->window.received_bytes,
+                                        .window_bytes = fetch_window_grant(&f->window, now_ns / 1000)};
+    f->acknowledged = f->next;
+    if (peers_serves_runs(core->peers, f->run.member_id))
+        peers_request_run(core->peers, f->run.member_id, &request);
+    else if (retained_find_block_id(core, f->next, &block))
+        peers_request_block(core->peers, f->run.member_id, &block);
+}
+
+static void stop_receiving(struct payload_fetch *f, uint64_t now_ms)
+{
+    const uint64_t blocks = f->next - f->run.blocks.first;
+    f->state = FETCH_STORING;
+    f->run_blocks = min_u64(blocks * RUN_MS / max_u64(now_ms - f->began_ms, 1), blocks * RUN_GROWTH_MAX);
+}
+
+/* A run has succeeded only if its first payload is on disk, so that a disk that stores nothing causes no endless fetch.
+ */
+static void end_run(const struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct payload_fetch *f = &backfill->fetch;
-    /* Without a new start, one failed round could leave the rest of a long fetch to the leader. */
-    if (f->has_delivered && now_ms >= f->failed_ms + BACKOFF_MAX_MS)
-        f->failed_members = 0;
-    f->number = find_missing(core, backfill);
-    f->member_id = choose_member(core, f->failed_members);
-    if (f->member_id == 0) {
-        back_off(f, now_ms);
-        return;
-    }
-    const size_t max_count = find_round_size(core, f);
-    f->state = FETCH_REQUESTING;
-    f->began_ms = now_ms;
-    f->until_ms = now_ms + ROUND_MAX_MS;
-    f->pending_count = 0;
-    for (size_t i = 0; i < max_count && should_fetch(core, backfill, f->number - i); i++) {
-        struct block_id *block = &f->pending[f->pending_count];
-        if (retained_find_block_id(core, f->number - i, block) && !retained_has(core, block)) {
-            f->pending_count++;
-            peers_request_block(core->peers, f->member_id, block);
-        }
-    }
-}
-
-static void end_round(struct core *core, struct backfill *backfill, uint64_t now_ms)
-{
-    struct payload_fetch *f = &backfill->fetch;
-    bool has_arrived = retained_first(core, backfill) <= f->number || retained_has_number(core, f->number);
+    const struct membership *all = core_view(core).membership;
+    const bool is_still_wanted = retained_lacks(core, f->run.blocks.first) &&
+                                 f->run.blocks.first >= retained_holdings(core, backfill).wanted_from;
     f->state = FETCH_IDLE;
-    f->until_ms = now_ms + 1;
-    f->has_delivered = has_arrived;
-    if (has_arrived) {
-        f->until_ms += now_ms - f->began_ms;
-        f->backoff_ms = 0;
-    } else {
-        f->failed_members++;
-        f->failed_ms = now_ms;
+    for (unsigned i = 0; i < all->count; i++) {
+        struct fetch_backoff *backoff = &f->backoffs[i];
+        if (all->members[i].id != f->run.member_id)
+            continue;
+        const uint64_t last_ms = backoff->member_id == f->run.member_id ? backoff->delay_ms : 0;
+        uint64_t delay_ms = 0;
+        if (is_still_wanted || f->has_timed_out)
+            delay_ms = min_u64(max_u64(2 * last_ms, BACKOFF_MIN_MS), BACKOFF_MAX_MS);
+        *backoff = (struct fetch_backoff){f->run.member_id, delay_ms, now_ms + delay_ms};
     }
 }
 
-void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
+void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ns)
 {
     struct payload_fetch *f = &backfill->fetch;
-    if (f->state == FETCH_REQUESTING &&
-        (f->pending_count == 0 || now_ms >= f->until_ms || !peers_is_connected(core->peers, f->member_id))) {
-        f->state = FETCH_STORING;
-        f->pending_count = 0;
+    const uint64_t now_ms = now_ns / MS_NS;
+    if (f->state == FETCH_RECEIVING &&
+        (now_ms >= f->timeout_ms || !peers_is_connected(core->peers, f->run.member_id))) {
+        f->has_timed_out = true;
+        stop_receiving(f, now_ms);
     }
-    if (f->state == FETCH_STORING && !backfill->retained.disk.is_writing && !backfill->retained.is_scanning)
-        end_round(core, backfill, now_ms);
-    if (f->state != FETCH_IDLE || !is_due(core, backfill))
-        return;
-    /* The backoff applies to the block that could not be fetched. Clear it if the next block to fetch is now a
-     * different one. */
-    if (f->backoff_ms != 0 && f->number != find_missing(core, backfill)) {
-        f->backoff_ms = 0;
-        f->until_ms = 0;
-        f->failed_members = 0;
+    if (f->state == FETCH_STORING && retained_is_settled(&backfill->retained))
+        end_run(core, backfill, now_ms);
+    if (f->state == FETCH_IDLE && retained_is_settled(&backfill->retained)) {
+        const struct fetch_plan plan = plan_run(core, backfill, now_ms);
+        if (plan.member_id != 0)
+            begin_run(f, plan, now_ns);
     }
-    if (now_ms >= f->until_ms)
-        begin_round(core, backfill, now_ms);
+    if (f->state == FETCH_RECEIVING && f->acknowledged != f->next &&
+        backfill->retained.disk.unwritten_bytes <= UNWRITTEN_MAX_BYTES)
+        acknowledge(core, f, now_ns);
 }
 
-uint64_t fetch_deadline_ms(const struct core *core, const struct backfill *backfill)
+uint64_t fetch_deadline_ms(const struct backfill *backfill)
 {
-    const struct payload_fetch *f = &backfill->fetch;
-    if (f->state == FETCH_REQUESTING || (f->state == FETCH_IDLE && is_due(core, backfill)))
-        return f->until_ms;
-    return UINT64_MAX;
+    return backfill->fetch.state == FETCH_RECEIVING ? backfill->fetch.timeout_ms : UINT64_MAX;
 }
 
+/* ---- arrivals ---- */
+
+/* The block index does not have the parent of its oldest block. */
 static bool is_in_chain(const struct block_index *index, const struct proposal *p)
 {
     const uint8_t *parent_hash = block_index_history_hash(index, p->block.number - 1);
-    return p->record != NULL && block_index_history_has(index, &p->block) && parent_hash != NULL &&
-           memcmp(parent_hash, p->parent_hash, HASH_SIZE) == 0;
+    if (p->record == NULL || !block_index_history_has(index, &p->block))
+        return false;
+    if (parent_hash == NULL)
+        return p->block.number == block_index_history_first(index);
+    return memcmp(parent_hash, p->parent_hash, HASH_SIZE) == 0;
 }
 
-int fetch_on_payload(struct core *core, struct backfill *backfill, uint64_t from_id, uint64_t number, struct entry *e)
+/* Returns 1 if the payload is queued for the disk, 0 if it is not, or a negative code if it is malformed. */
+static int store(struct core *core, uint64_t number, struct entry *e)
 {
-    struct payload_fetch *f = &backfill->fetch;
     struct proposal p;
-    unsigned i = 0;
-    while (i < f->pending_count && f->pending[i].number != number)
-        i++;
-    /* A payload is also accepted from a member that was asked earlier, because a large one may arrive after its request
-     * has timed out. The answer that a member lacks the payload (e is NULL) counts only from the member being asked
-     * now. */
-    if (i == f->pending_count || (e == NULL && from_id != f->member_id))
-        return 0;
-    f->pending[i] = f->pending[--f->pending_count];
-    if (e == NULL)
-        return 0;
     int rc = proposal_check(entry_payload(e), entry_len(e));
     if (rc == 0)
         rc = proposal_decode(entry_payload(e), entry_len(e), &p);
     if (rc == 0 && p.block.number == number && is_in_chain(state_block_index(core->state), &p) &&
         retention_store_block(core->storage, e) == 0)
-        f->block_bytes = entry_len(e);
+        return 1;
     return rc;
+}
+
+int fetch_on_payload(struct core *core, struct backfill *backfill, uint64_t from_id, uint64_t number, struct entry *e,
+                     uint64_t now_ns)
+{
+    struct payload_fetch *f = &backfill->fetch;
+    /* The next payload is also accepted from a member that was asked earlier, because a large one may arrive after its
+     * run has timed out. */
+    if (f->next == 0 || number != f->next || number > f->run.blocks.last)
+        return 0;
+    const int rc = e != NULL ? store(core, number, e) : 0;
+    if (rc > 0)
+        f->next++;
+    if (f->state == FETCH_RECEIVING && rc > 0) {
+        fetch_window_note_payload(&f->window, retained_bytes_of(e), now_ns / 1000);
+        f->timeout_ms = now_ns / MS_NS + ARRIVAL_MAX_MS;
+    }
+    if (f->state == FETCH_RECEIVING && (rc > 0 ? f->next > f->run.blocks.last : from_id == f->run.member_id))
+        stop_receiving(f, now_ns / MS_NS);
+    return rc < 0 ? rc : 0;
 }
 
 bool fetch_is_expected(const struct core *core, const struct backfill *backfill, uint64_t number)
 {
     if (!retained_is_on_disk(core) || number < block_index_history_first(state_block_index(core->state)))
         return false;
-    bool is_backing_off = backfill->fetch.backoff_ms != 0 && backfill->fetch.number == find_missing(core, backfill);
-    return backfill->retained.is_scanning || backfill->retained.disk.is_loading ||
-           (should_fetch(core, backfill, number) && !is_backing_off);
+    return retained_holdings(core, backfill).state == HOLDINGS_PENDING ||
+           (backfill->retained.is_scanning && retained_lacks(core, number)) ||
+           plan_from(core, backfill, number, clock_mono_ms()).blocks.first == number;
 }

@@ -4,11 +4,12 @@
 #include "consensus/core/core.h"
 #include "consensus/entries/level.h"
 #include "consensus/rewind/rewind.h"
+#include "consensus/rules/payload_copies.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
-#define SCAN_STEPS_MAX 4096 /* The most payloads that scan_down looks up in one loop iteration. */
+#define SCAN_STEPS_MAX 4096 /* The most payloads that a scan looks up in one loop iteration. */
 #define STORE_AGAIN_MS 1000
 #define DAMAGE_LOG_PERIOD_MS 10000
 
@@ -59,16 +60,30 @@ static struct entry *find_in_memory(const struct core *core, const struct block_
     return NULL;
 }
 
-bool retained_has(const struct core *core, const struct block_id *block)
+uint64_t retained_bytes_of(struct entry *e)
 {
-    return (retained_is_on_disk(core) && retention_has_block(core->storage, block)) ||
-           find_in_memory(core, block) != NULL;
+    size_t bytes;
+    (void)entry_buffer(e, &bytes);
+    return bytes;
+}
+
+uint64_t retained_measure(const struct core *core, const struct block_id *block)
+{
+    const uint64_t bytes = retained_is_on_disk(core) ? retention_block_bytes(core->storage, block) : 0;
+    struct entry *e = bytes == 0 ? find_in_memory(core, block) : NULL;
+    return e != NULL ? retained_bytes_of(e) : bytes;
 }
 
 bool retained_has_number(const struct core *core, uint64_t number)
 {
     struct block_id block;
-    return retained_find_block_id(core, number, &block) && retained_has(core, &block);
+    return retained_find_block_id(core, number, &block) && retained_measure(core, &block) != 0;
+}
+
+bool retained_lacks(const struct core *core, uint64_t number)
+{
+    return !retained_has_number(core, number) &&
+           block_index_adopted_range_of(state_block_index(core->state), number) == NULL;
 }
 
 int retained_read(struct core *core, const struct block_id *block, struct entry **ret_entry)
@@ -134,9 +149,14 @@ uint64_t retained_replay_depth(const struct core *core, const struct backfill *b
     return count_from(core, find_replay_first(core, backfill));
 }
 
+static bool is_pending(const struct retained_range *range)
+{
+    return !range->has_gaps || range->disk.is_loading;
+}
+
 uint64_t retained_first_to_report(const struct core *core, const struct backfill *backfill)
 {
-    if (retained_is_on_disk(core) && (backfill->retained.is_scanning || backfill->retained.disk.is_loading))
+    if (retained_is_on_disk(core) && is_pending(&backfill->retained))
         return block_index_history_first(state_block_index(core->state)) + 1;
     /* A damaged file can leave a gap in the retained payloads, and normally only those above the gap are reported. If
      * the block that the op-nodes need next is retained below the gap, report it as the oldest payload instead, so that
@@ -148,32 +168,43 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
     return max_u64(retained_first(core, backfill), 1);
 }
 
-/* The oldest block in the block index is excluded, so that its payload is never fetched from other members. Usually
- * none of them ever had that payload. */
-bool retained_should_have(const struct core *core, const struct backfill *backfill, uint64_t number)
+/* Whether a whole file, the unit of eviction, still fits under the retention cap. */
+static bool has_room(const struct retention_status *disk)
 {
-    return retained_is_on_disk(core) && number >= backfill->retained.policy.from &&
-           number <= backfill->retained.top.number &&
-           number > block_index_history_first(state_block_index(core->state));
+    return disk->file_bytes - disk->quarantine_bytes + disk->step_bytes < disk->cap_bytes;
 }
 
-bool retained_has_room(const struct backfill *backfill, uint64_t number)
+/* An evicted payload is fetched again only if there is room. Otherwise it would be fetched and evicted forever. Newer
+ * payloads are fetched even at the cap, and displace older ones. */
+static uint64_t find_wanted_from(const struct retained_range *range)
 {
-    const struct retention_status *disk = &backfill->retained.disk;
-    /* Payloads are evicted a whole file at a time. A payload that the retention cap has evicted is therefore fetched
-     * from other members again only when a whole file fits under the cap. Otherwise it would be fetched and evicted
-     * forever. */
-    uint64_t needed = number <= disk->evicted_number ? disk->step_bytes : 0;
-    return number >= backfill->retained.policy.window_from ||
-           disk->file_bytes - disk->quarantine_bytes + needed < disk->cap_bytes;
+    if (has_room(&range->disk))
+        return range->policy.from;
+    return max_u64(range->policy.from, min_u64(range->evicted_to + 1, range->policy.window_from));
 }
 
+struct payload_holdings retained_holdings(const struct core *core, const struct backfill *backfill)
+{
+    const struct retained_range *range = &backfill->retained;
+    if (state_head(core->state) != NULL && !retained_is_on_disk(core))
+        return (struct payload_holdings){.state = HOLDINGS_UNREPORTED};
+    if (state_head(core->state) == NULL || is_pending(range))
+        return (struct payload_holdings){.state = HOLDINGS_PENDING};
+    return (struct payload_holdings){.state = HOLDINGS_KNOWN,
+                                     .top = range->top.number,
+                                     .wanted_from = find_wanted_from(range),
+                                     .evicted_to = range->evicted_to,
+                                     .gaps = range->gaps};
+}
+
+/* The oldest block in the block index does not count, because it often had no payload. */
 bool retained_is_capped(const struct core *core, const struct backfill *backfill)
 {
-    uint64_t missing = retained_first(core, backfill) - 1;
-    return !backfill->retained.is_scanning && !backfill->retained.disk.is_loading &&
-           missing > backfill->rewind->prune.highest_reported && retained_should_have(core, backfill, missing) &&
-           !retained_has_room(backfill, missing);
+    const struct retained_range *range = &backfill->retained;
+    const uint64_t missing = payload_gaps_last(&range->gaps);
+    return retained_is_on_disk(core) && !is_pending(range) && missing > backfill->rewind->prune.highest_reported &&
+           missing > block_index_history_first(state_block_index(core->state)) && missing >= range->policy.from &&
+           missing < find_wanted_from(range);
 }
 
 bool retained_index_is_capped(const struct core *core, const struct backfill *backfill)
@@ -183,21 +214,40 @@ bool retained_index_is_capped(const struct core *core, const struct backfill *ba
            block_index_history_first(index) > backfill->rewind->prune.highest_reported + 1;
 }
 
+/* ---- scanning for gaps ---- */
+
 void retained_reset(struct retained_range *range)
 {
     range->top = (struct block_id){0};
     range->first = UINT64_MAX;
-    range->known_end = 0;
+    range->has_gaps = false;
 }
 
 void retained_note_missing(struct retained_range *range, uint64_t number)
 {
-    uint64_t above = min_u64(number, range->top.number) + 1;
-    if (above > range->first)
-        range->first = above;
-    if (above > range->known_first)
-        range->known_first = above;
+    range->scan.lost_to = max_u64(range->scan.lost_to, min_u64(number, range->top.number));
+    range->first = max_u64(range->first, range->scan.lost_to + 1);
+    range->is_outdated = true;
+}
+
+void retained_note_evicted(struct retained_range *range, uint64_t number)
+{
+    range->evicted_to = min_u64(max_u64(range->evicted_to, number), range->top.number);
+}
+
+bool retained_is_settled(const struct retained_range *range)
+{
+    return !is_pending(range) && !range->is_scanning && !range->is_outdated && range->disk.unwritten_bytes == 0;
+}
+
+static void begin_scan(struct retained_range *range, const struct block_index *index)
+{
+    memset(&range->scan, 0, sizeof range->scan);
+    range->scan.next = max_u64(block_index_history_first(index), 1);
+    if (range->scan.next > 1)
+        payload_gaps_append(&range->scan.gaps, (struct block_range){1, range->scan.next - 1});
     range->is_scanning = true;
+    range->is_outdated = false;
 }
 
 static void follow_head(struct retained_range *range, const struct block_index *index)
@@ -205,27 +255,54 @@ static void follow_head(struct retained_range *range, const struct block_index *
     const struct block_id *head = block_index_head(index);
     if (block_id_equal(head, &range->top))
         return;
-    bool is_extended = range->first <= range->top.number && block_index_history_has(index, &range->top);
-    range->known_first = range->first;
-    range->known_end = is_extended ? range->top.number + 1 : 0;
+    if (!block_index_history_has(index, &range->top)) {
+        retained_reset(range);
+        begin_scan(range, index);
+    }
     range->top = *head;
-    range->first = head->number < UINT64_MAX ? head->number + 1 : UINT64_MAX;
     range->is_scanning = true;
 }
 
-static void scan_down(struct core *core, struct backfill *backfill)
+/* A gap below all retained payloads is not worth fetching at the cap, because it would be evicted first. This also
+ * recognizes what a release without the file `evicted` has evicted. */
+static void give_up_oldest_gap(struct retained_range *range)
 {
-    struct retained_range *range = &backfill->retained;
+    const struct block_range *oldest = &range->gaps.of[0];
+    const bool has_files = range->disk.file_bytes > range->disk.quarantine_bytes;
+    if (!range->disk.is_loading && !has_room(&range->disk) && (has_files || range->disk.cap_bytes == 0) &&
+        oldest->first == 1)
+        retained_note_evicted(range, min_u64(oldest->last, saturating_sub(range->policy.window_from, 1)));
+}
+
+static void continue_scan(const struct core *core, struct retained_range *range)
+{
     for (unsigned step = 0; range->is_scanning && step < SCAN_STEPS_MAX; step++) {
-        const struct block_range *adopted =
-            block_index_adopted_range_of(state_block_index(core->state), range->first - 1);
-        range->is_scanning = range->first > 0 && (adopted != NULL || retained_has_number(core, range->first - 1));
-        if (!range->is_scanning)
-            return;
-        range->first = adopted != NULL ? adopted->first : range->first - 1;
-        if (range->first == range->known_end && range->known_first < range->known_end)
-            range->first = range->known_first;
+        const uint64_t number = range->scan.next;
+        if (number <= range->top.number && number != 0) {
+            if (retained_lacks(core, number))
+                payload_gaps_append(&range->scan.gaps, (struct block_range){number, number});
+            range->scan.next++;
+            continue;
+        }
+        range->gaps = range->scan.gaps;
+        range->first = max_u64(payload_gaps_last(&range->gaps), range->scan.lost_to) + 1;
+        range->has_gaps = true;
+        range->is_scanning = false;
+        give_up_oldest_gap(range);
     }
+}
+
+/* A new scan for each payload that a fetch adds would cost more than the fetch, so it waits for the end of the run. */
+static bool is_rescan_due(const struct backfill *backfill)
+{
+    const struct retained_range *range = &backfill->retained;
+    const bool is_filling = backfill->fetch.state == FETCH_RECEIVING || range->disk.unwritten_bytes > 0;
+    return range->is_outdated && !range->is_scanning && (!is_filling || range->scan.lost_to != 0);
+}
+
+bool retained_is_busy(const struct core *core, const struct backfill *backfill)
+{
+    return retained_is_on_disk(core) && (backfill->retained.is_scanning || is_rescan_due(backfill));
 }
 
 /* ---- synchronizing with the storage ---- */
@@ -235,7 +312,8 @@ static void update_policy(struct core *core, struct backfill *backfill)
     uint64_t indexed_first = block_index_history_first(state_block_index(core->state));
     struct retention_policy policy = {.head = backfill->retained.top.number,
                                       .window_from = window_at(&core->state->window, 0)->block.number,
-                                      .max_bytes = core->config.retention_cap_bytes};
+                                      .max_bytes = core->config.retention_cap_bytes,
+                                      .evicted_to = backfill->retained.evicted_to};
     const uint64_t prunable = backfill->rewind->prune.number;
     policy.from = policy.window_from;
     if (policy.max_bytes > 0 && prunable < policy.window_from)
@@ -268,7 +346,8 @@ static void poll_disk_status(struct core *core, struct backfill *backfill, uint6
     if (status.lost_number != 0)
         retained_note_missing(range, status.lost_number);
     if (status.changes != range->disk.changes)
-        range->is_scanning = true;
+        range->is_outdated = true;
+    retained_note_evicted(range, status.evicted_number);
     if (status.damaged_total > range->disk.damaged_total &&
         (range->damage_logged_ms == 0 || now_ms - range->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
         range->damage_logged_ms = now_ms;
@@ -292,13 +371,15 @@ static void release_window(struct core *core, struct backfill *backfill, uint64_
            (item->record == NULL || retention_has_block(core->storage, &item->block)))
         if (!state_release_oldest(core->state))
             return;
-    if (item == NULL || item->index > core_view(core).durable_index || range->disk.is_loading || range->disk.is_writing)
+    if (item == NULL || item->index > core_view(core).durable_index || range->disk.is_loading ||
+        range->disk.unwritten_bytes > 0)
         return;
     if (item->index == range->stored_index && now_ms - range->stored_ms < STORE_AGAIN_MS)
         return;
     range->stored_index = item->index;
     range->stored_ms = now_ms;
-    range->disk.is_writing = retention_store_block(core->storage, item->entry) == 0;
+    if (retention_store_block(core->storage, item->entry) == 0)
+        range->disk.unwritten_bytes = retained_bytes_of(item->entry);
 }
 
 void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms)
@@ -309,5 +390,7 @@ void retained_tick(struct core *core, struct backfill *backfill, uint64_t now_ms
     update_policy(core, backfill);
     poll_disk_status(core, backfill, now_ms);
     release_window(core, backfill, now_ms);
-    scan_down(core, backfill);
+    if (is_rescan_due(backfill))
+        begin_scan(&backfill->retained, state_block_index(core->state));
+    continue_scan(core, &backfill->retained);
 }

@@ -1,4 +1,5 @@
 /* Executes the steps of the running membership change. member_changes.h lists their order. */
+#include "consensus/backfill/count_copies.h"
 #include "consensus/core/core.h"
 #include "consensus/core/replication.h"
 #include "consensus/entries/identity.h"
@@ -130,7 +131,8 @@ static uint64_t find_affected_id(const struct member_job *job)
 }
 
 /* Refuses a change after which the live voters would not be a quorum. A voter counts as alive only if a message from it
- * arrives after the check has begun, which takes up to one heartbeat. Returns OC_ENOTYET during that wait. */
+ * arrives after the check has begun, which takes up to one heartbeat. Also refuses a removal or demotion that thins out
+ * the unsafe payloads. Returns OC_ENOTYET while either may still pass. */
 static int check_quorum(struct core *core, struct member_changes *changes)
 {
     struct member_job *job = changes->jobs;
@@ -144,6 +146,8 @@ static int check_quorum(struct core *core, struct member_changes *changes)
     if (!job->quorum_check_ms)
         job->quorum_check_ms = now;
     int rc = quorum_check_change(conf, find_alive(core, conf, job->quorum_check_ms + 1), id, votes_after, text);
+    if (rc == 0 && (job->op.verb == MEMBER_REMOVE || job->op.verb == MEMBER_DEMOTE))
+        rc = copies_check_departure(core, changes->backfill, id, job->op.verb == MEMBER_DEMOTE, text);
     if (rc != 0 && now - job->quorum_check_ms < QUORUM_WAIT_MS)
         return OC_ENOTYET;
     job->quorum_check_ms = 0;

@@ -18,7 +18,8 @@
  * job swaps the two back, and the demoted voter gets its vote again even if it is still unreachable. That restores the
  * configuration from before the job, in which that voter counts as soon as it returns.
  *
- * Unless it is forced, a change is refused if the reachable voters would not be a quorum afterwards (quorum_check.h).
+ * Unless it is forced, a change is refused if the reachable voters would not be a quorum afterwards (quorum_check.h),
+ * or if it would take a needed copy of an unsafe payload away from them (rules/payload_copies.h).
  * A leader that removes or demotes itself (section 4.2.2) first finishes its current block (transfer/last_block.h).
  */
 #ifndef OC_CONSENSUS_MEMBERSHIP_MEMBER_CHANGES_H
@@ -30,6 +31,7 @@
 
 #define MEMBER_OPS_MAX 8 /* The most membership changes, queued or running. More requests get OC_EFULL. */
 
+struct backfill;
 struct core;
 struct peer_probe;
 
@@ -73,6 +75,7 @@ struct member_job {
 
 struct member_changes {
     struct last_blocks *last_blocks;
+    const struct backfill *backfill;
     struct member_job jobs[MEMBER_OPS_MAX]; /* jobs[0] is running, and the others are queued. */
     unsigned count;
     uint64_t next_poll_ns;

@@ -107,6 +107,7 @@ static bool is_allowed(const struct frame_fields *f)
         [FRAME_BLOCK] = {true, 0, 0, ENTRY_PAYLOAD_MAX_BYTES},
         [FRAME_CALL] = {true, 0, 0, FRAME_SMALL_MAX_BYTES},
         [FRAME_KEEP_WINDOW] = {true, 0, 0, 0},
+        [FRAME_RUN_REQUEST] = {true, 0, 0, 0},
     };
     if (f->kind >= sizeof KINDS / sizeof KINDS[0] || !KINDS[f->kind].exists ||
         (f->flags & ~KINDS[f->kind].flags) != 0 || f->payload_len < KINDS[f->kind].least ||
@@ -121,6 +122,8 @@ static bool is_allowed(const struct frame_fields *f)
         return f->a > 0 && f->b > 0 && f->b <= f->term && f->d <= SNAPSHOT_MAX_BYTES;
     case FRAME_CHUNK:
         return f->d > 0 && f->d <= ENTRY_PAYLOAD_MAX_BYTES;
+    case FRAME_RUN_REQUEST:
+        return f->b <= f->c;
     default:
         return true;
     }
@@ -281,6 +284,10 @@ static int complete(struct frame_receiver *r, struct frame *ret)
     case FRAME_BLOCK_REQUEST:
         ret->block.number = f->a;
         memcpy(ret->block.hash, r->small, HASH_SIZE);
+        break;
+    case FRAME_RUN_REQUEST:
+        ret->run =
+            (struct run_request){.id = f->a, .blocks = {f->b, f->c}, .received_bytes = f->d, .window_bytes = f->e};
         break;
     case FRAME_BLOCK:
         ret->block = (struct block_id){.number = f->a};

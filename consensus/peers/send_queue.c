@@ -91,6 +91,21 @@ void conn_send_block(struct conn *c, uint64_t number, struct entry *e)
         conn_send_small(c, &out);
 }
 
+bool peers_serves_runs(const struct peers *p, uint64_t id)
+{
+    const struct peer *peer = peers_find(p, id);
+    return peer != NULL && peer->control.established != NULL &&
+           (peer->control.established->hello.features & FEATURE_RUNS) != 0;
+}
+
+void peers_request_run(struct peers *p, uint64_t id, const struct run_request *request)
+{
+    struct frame_out out = {.payload_len = 0};
+    frame_put_run_request(&out, request);
+    if (peers_serves_runs(p, id))
+        conn_send_small(peers_find(p, id)->control.established, &out);
+}
+
 /* Queues the next chunks of the snapshot. on_sent calls this function again whenever a write completes. */
 static void write_queued(struct conn *c)
 {

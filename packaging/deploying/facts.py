@@ -71,6 +71,8 @@ class Status:
     genesis: str = ""
     rollups_differ: bool = False
     certificate_expires_s: int = 0
+    awaited_member: str = ""  # It must fetch the payloads of unsafe blocks before maintenance goes on.
+    awaited_payloads: int = 0
 
 
 @dataclasses.dataclass
@@ -159,7 +161,9 @@ def parse_status(status: dict[str, Any]) -> Status:
         node_head=inner("node_head", "number"), block_time_ms=status.get("block_time_ms", 0),
         chain_id=inner("chain", "l2_id"), genesis=(inner("chain", "genesis") or "").lower(),
         rollups_differ=bool(status.get("rollup_differences")),
-        certificate_expires_s=status.get("certificate_expires_s") or 0)
+        certificate_expires_s=status.get("certificate_expires_s") or 0,
+        awaited_member=inner("kept", "awaited_member") or "",
+        awaited_payloads=(inner("kept", "awaited") or {}).get("count", 0))
 
 
 def parse_object(text: str) -> dict[str, Any]:

@@ -263,6 +263,14 @@ def is_irreplaceable(host: Host, hosts: list[Host]) -> bool:
     return host.name in voters and (len(voters) < 3 or set(voters) <= {host.name, *witnesses})
 
 
+def describe_fetch(hosts: list[Host], other_than: Host | None = None) -> str:
+    """Names a member that lacks payloads which the others cannot spare, or returns ""."""
+    for host in hosts:
+        if host.leader and (name := host.status.awaited_member) and not (other_than and name == other_than.name):
+            return f"{name} is still fetching the payloads of {host.status.awaited_payloads} unsafe blocks"
+    return ""
+
+
 def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
     """tests/unit/rpcd/conductorctl/restart_cases.txt compares this with the rolling restart and the rollout guard."""
     members = find_members(hosts)
@@ -291,7 +299,7 @@ def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
         is_sequencing(hosts) or any(other.reason == "held_down" for other in hosts))
     if (host.status.sequences or is_needed) and not find_successors(host, hosts):
         return "no other member can take over"
-    return ""
+    return describe_fetch(hosts, other_than=host) if host.is_well and host.name in voters else ""
 
 
 # ---- the outcome ----

@@ -340,6 +340,18 @@ groups:
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1endpointbehind{{ end }}'
 
+      # Every member counts, and one that is cut off sees too few copies, so the lowest count is taken. The value is the first block.
+      - alert: OpConductorPayloadsBelowQuorum
+        expr: max by (job) (op_conductor_kept_below_quorum_first_number) and on (job) min by (job) (op_conductor_kept_below_quorum_blocks and (op_conductor_following == 1 or op_conductor_leader == 1)) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Fewer than a quorum of voters have unsafe blocks from {{ printf "%.0f" $value }} to {{ with printf "max(op_conductor_kept_below_quorum_last_number{job=%q})" $labels.job | query }}{{ . | first | value | printf "%.0f" }}{{ end }}'
+          description: "The chain continues, but one more lost disk could make these blocks impossible to replay. Do not replace a member or its storage. Run conductorctl doctor, and check op-batcher."
+          runbook: docs/runbooks.md#opconductorpayloadsbelowquorum
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpayloadsbelowquorum
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpayloadsbelowquorum{{ end }}'
+
       - alert: OpConductorKeptBlocksCapped
         expr: op_conductor_kept_capped == 1
         for: 1m

@@ -41,7 +41,10 @@ static bool is_ready(const struct conductor_status *s, char ret_why[WHY_SIZE])
      * operator who restarted the next node now could leave no node that can. A witness has no op-node, and before the
      * chain has begun, an op-node may get its head only from the first block. */
     snprintf(ret_why, WHY_SIZE, "%s cannot take over yet: its op-node has no head", s->node);
-    return s->node_head.is_known || s->readiness == READY_WITNESS || !has_chain_begun(s);
+    if (!s->node_head.is_known && s->readiness != READY_WITNESS && has_chain_begun(s))
+        return false;
+    /* The node can vote and lead without the older payloads, but the next step of a procedure could lose them. */
+    return !words_describe_awaited(s, ret_why);
 }
 
 static bool is_leading(const struct conductor_status *s, char ret_why[WHY_SIZE])

@@ -266,4 +266,5 @@ void doctor_check_cluster(struct doctor_report *r, const struct conductor_status
     doctor_check_members(r, s);
     doctor_check_non_voters(r, s);
     doctor_check_replicas(r, s);
+    doctor_check_payloads(r, s);
 }

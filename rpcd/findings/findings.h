@@ -93,13 +93,14 @@ void doctor_check_links(struct doctor_report *r, const struct conductor_status *
 void doctor_check_waits(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_retention(struct doctor_report *r, const struct conductor_status *s);
 /* Parts of doctor_check_cluster. They check for lost or rejected blocks, missing gossip, unreachable members, faults of
- * the others, and non-voters that should be promoted. */
+ * the others, non-voters that should be promoted, and payloads that too few voters have. */
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_connections(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_replicas(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_non_voters(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_payloads(struct doctor_report *r, const struct conductor_status *s);
 /* Returns whether the node is a member of a cluster, and adds a finding if it is not. */
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s);
 

@@ -314,6 +314,19 @@ static void put_log_lag(struct text *out, const struct page_consensus *p, const 
               (double)own_ms / 1e3);
 }
 
+static void put_copies(struct text *out, const struct page_consensus *p, const char *own_id)
+{
+    metrics_put_gauge(out, "op_conductor_kept_below_quorum_blocks",
+                      "Unsafe blocks whose payloads fewer than a quorum of voters have.", p->copies.scarce.count);
+    metrics_put_gauge(out, "op_conductor_kept_below_quorum_first_number", "Lowest such block, or 0.",
+                      p->copies.scarce.first);
+    metrics_put_gauge(out, "op_conductor_kept_below_quorum_last_number", "Highest such block, or 0.",
+                      p->copies.scarce.last);
+    metrics_put_gauge(out, "op_conductor_kept_awaited_blocks",
+                      "Payloads of unsafe blocks that this node must fetch before maintenance goes on.",
+                      strcmp(p->awaited_member, own_id) == 0 ? p->copies.awaited.count : 0);
+}
+
 static void put_chain(struct text *out, const struct page_consensus *p)
 {
     metrics_put_gauge(out, "op_conductor_kept_blocks", "Payloads that this node retains for replay to op-node.",
@@ -499,6 +512,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_raft(out, &consensus);
     put_log_lag(out, &consensus, status->config->server_id);
     put_chain(out, &consensus);
+    put_copies(out, &consensus, status->config->server_id);
     put_counter(out, "op_conductor_commits_failed_total", "Commits that failed, since rpcd started.",
                 status->failed_commits.count);
     put_role(out, &consensus, &supervisor, status->config->server_id);

@@ -286,6 +286,25 @@ static void put_client(struct text *o, const struct msg_health *health, const st
              bool_text(c->is_in_first_reset != 0), bool_text(c->is_supernode != 0));
 }
 
+static void put_tally(struct text *o, const char *key, const struct block_tally *t)
+{
+    if (t->count == 0)
+        text_put(o, ",\"%s\":null", key);
+    else
+        text_put(o, ",\"%s\":{\"count\":%" PRIu64 ",\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}", key, t->count,
+                 t->first, t->last);
+}
+
+static void put_copies(struct text *o, const struct page_consensus *p)
+{
+    put_tally(o, "below_quorum", &p->copies.scarce);
+    text_put(o, ",\"fewest_voters\":%" PRIu64, p->copies.fewest_voters);
+    put_tally(o, "unavailable", &p->copies.unavailable);
+    put_tally(o, "awaited", &p->copies.awaited);
+    text_put(o, ",\"awaited_member\":");
+    text_add_json(o, p->awaited_member);
+}
+
 static void put_consensus(struct text *o, const struct page_consensus *p, bool is_fresh)
 {
     static const uint8_t no_cluster[sizeof p->cluster_id];
@@ -316,9 +335,11 @@ static void put_consensus(struct text *o, const struct page_consensus *p, bool i
     text_put(o, ",\"l1_origins_unreadable\":%s", bool_text(p->lacks_origins != 0));
     text_put(o,
              ",\"kept\":{\"blocks\":%" PRIu64 ",\"bytes\":%" PRIu64 ",\"limit_bytes\":%" PRIu64
-             ",\"capped\":%s,\"index_full\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64 "}",
+             ",\"capped\":%s,\"index_full\":%s,\"quarantine_bytes\":%" PRIu64 ",\"damaged\":%" PRIu64,
              p->retained_count, p->retained_bytes, p->retained_limit_bytes, bool_text(p->retained_is_capped != 0),
              bool_text(p->index_is_capped != 0), p->quarantine_bytes, p->retained_damaged_total);
+    put_copies(o, p);
+    text_put(o, "}");
     recovery_put_status(o, p);
     text_put(o, ",\"level\":%" PRIu64 ",\"highest_level\":%" PRIu64, p->level, p->highest_level);
     text_put(o, ",\"election_timeout_ms\":%" PRIu64 ",\"disk_ms\":%" PRIu64, p->election_timeout_ms, p->disk_ms);

@@ -217,7 +217,9 @@ struct conductor_status {
     struct status_recovery recovery;
     struct {
         bool is_reported, is_capped, is_index_full;
-        uint64_t blocks, bytes, limit_bytes, damaged;
+        uint64_t blocks, bytes, limit_bytes, damaged, fewest_voters;
+        struct block_tally below_quorum, unavailable, awaited;
+        const char *awaited_member;
     } retained;
     unsigned discarded_count;
     struct status_range discarded[QUARANTINES_MAX];

@@ -62,6 +62,12 @@ static uint64_t number_or_never(struct conductor_status *s, const cJSON *parent,
     return get(s, parent, key, cJSON_Number) != NULL ? field_number(parent, key) : STATUS_NEVER;
 }
 
+static struct block_tally tally(struct conductor_status *s, const cJSON *parent, const char *key)
+{
+    const cJSON *json = object(s, parent, key);
+    return (struct block_tally){number(s, json, "count"), number(s, json, "first"), number(s, json, "last")};
+}
+
 static int error_code(struct conductor_status *s, const cJSON *parent, const char *key)
 {
     const cJSON *item = get(s, parent, key, cJSON_Number);
@@ -398,6 +404,11 @@ static void decode_state(struct conductor_status *s, const cJSON *json)
     s->retained.bytes = number(s, retained, "bytes");
     s->retained.limit_bytes = number(s, retained, "limit_bytes");
     s->retained.damaged = number(s, retained, "damaged");
+    s->retained.below_quorum = tally(s, retained, "below_quorum");
+    s->retained.fewest_voters = number(s, retained, "fewest_voters");
+    s->retained.unavailable = tally(s, retained, "unavailable");
+    s->retained.awaited = tally(s, retained, "awaited");
+    s->retained.awaited_member = member_name(s, retained, "awaited_member");
     for (const cJSON *at = first(s, json, "discarded"); at != NULL && s->discarded_count < QUARANTINES_MAX;
          at = at->next)
         s->discarded[s->discarded_count++] =

@@ -3,6 +3,9 @@
 #include "rpcd/status_reader/phrase.h"
 #include "shared/proto/ready_reason.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define PICK(words, value) pick(words, sizeof(words) / sizeof((words)[0]), value)
 
 static const char *pick(const char *const *words, size_t count, size_t value)
@@ -121,4 +124,26 @@ void words_describe_next_fork(const struct conductor_status *s, char *buf, size_
                counts[FORK_READY] + counts[FORK_NOT_READY] + counts[FORK_UNCHECKED]);
     list_members(s, FORK_NOT_READY, "; not ready: ", buf, size);
     list_members(s, FORK_UNCHECKED, "; unchecked: ", buf, size);
+}
+
+void words_describe_blocks(const struct block_tally *blocks, char ret_text[WORDS_BLOCKS_SIZE])
+{
+    if (blocks->first == blocks->last)
+        snprintf(ret_text, WORDS_BLOCKS_SIZE, "the unsafe block %" PRIu64, blocks->first);
+    else if (blocks->count > blocks->last - blocks->first)
+        snprintf(ret_text, WORDS_BLOCKS_SIZE, "the unsafe blocks %" PRIu64 " to %" PRIu64, blocks->first, blocks->last);
+    else
+        snprintf(ret_text, WORDS_BLOCKS_SIZE, "%" PRIu64 " of the unsafe blocks %" PRIu64 " to %" PRIu64, blocks->count,
+                 blocks->first, blocks->last);
+}
+
+bool words_describe_awaited(const struct conductor_status *s, char ret_text[WORDS_AWAITED_SIZE])
+{
+    char blocks[WORDS_BLOCKS_SIZE];
+    if (s->retained.awaited.count == 0)
+        return false;
+    words_describe_blocks(&s->retained.awaited, blocks);
+    snprintf(ret_text, WORDS_AWAITED_SIZE, "%.64s is still fetching the payloads of %s", s->retained.awaited_member,
+             blocks);
+    return true;
 }

@@ -20,4 +20,11 @@ const char *words_describe_health(const struct conductor_status *s);
 /* Appends the name and time of the next hard fork, which must exist, and which members are ready for it. */
 void words_describe_next_fork(const struct conductor_status *s, char *buf, size_t size);
 
+#define WORDS_BLOCKS_SIZE 112
+#define WORDS_AWAITED_SIZE 240
+/* Names some unsafe blocks, as in "the unsafe blocks 5 to 90". */
+void words_describe_blocks(const struct block_tally *blocks, char ret_text[WORDS_BLOCKS_SIZE]);
+/* Returns whether maintenance must wait for a member to fetch payloads. If so, ret_text says which. */
+bool words_describe_awaited(const struct conductor_status *s, char ret_text[WORDS_AWAITED_SIZE]);
+
 #endif

@@ -12,6 +12,7 @@
 #include "shared/proto/incident_report.h"
 #include "shared/proto/orders.h"
 #include "shared/proto/outlook_report.h"
+#include "shared/proto/payload_report.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/replication_report.h"
 #include "shared/proto/shadow.h"
@@ -88,6 +89,7 @@ struct msg_status_report {
     struct replication_report replication; /* Consensus sets this field. */
     struct outlook_report outlook;
     struct outside_report outside;
+    struct payload_holdings payloads; /* Consensus sets this field. */
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -125,6 +125,8 @@ struct page_consensus {
     uint64_t retained_limit_bytes; /* The effective retention cap: the configured one, or less if disk space is low. */
     uint64_t retained_is_capped;   /* The retention cap has evicted payloads of blocks that are still not safe. */
     uint64_t index_is_capped;      /* The full block index has dropped such blocks, and with them their payloads. */
+    struct payload_copies copies;
+    char awaited_member[SERVER_ID_SIZE]; /* The name of copies.awaited_id. */
     uint64_t disk_bytes;
     uint64_t disk_ms;               /* The recent duration of a durable write to the Raft log. */
     uint64_t certificate_expires_s; /* When this node's mTLS certificate expires, in Unix time, or 0 without mTLS. */

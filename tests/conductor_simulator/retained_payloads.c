@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define BUCKETS 1024
-#define QUEUE_MAX 64
+#define QUEUE_MAX RETENTION_READS_MAX
 #define KEEP_BYTES (UINT64_C(8) << 30)
 
 struct stored {
@@ -20,6 +20,7 @@ struct frame_letter {
     bool is_answer;
     uint64_t from_id;
     struct retention_read is;
+    struct run_request request;
 };
 
 struct shelf {
@@ -90,7 +91,6 @@ static void store(struct shelf *s, struct entry *e)
     *b = (struct stored){.next = s->buckets[block.number % BUCKETS], .is = {block, entry_ref(e)}};
     s->buckets[block.number % BUCKETS] = b;
     s->state.block_bytes += entry_len(e);
-    s->state.changes++;
 }
 
 static void follow_log(struct shelf *s, const struct logcache *log)
@@ -138,6 +138,7 @@ struct retention_status retention_poll_status(struct storage *storage)
     struct shelf *s = shelf_of(storage->host);
     struct retention_status state = s->state;
     s->state.lost_number = 0;
+    state.queued_reads = s->read_count;
     return state;
 }
 
@@ -147,11 +148,12 @@ struct disk_space retention_disk_space(struct storage *storage)
     return (struct disk_space){0};
 }
 
-bool retention_has_block(struct storage *storage, const struct block_id *block)
+uint64_t retention_block_bytes(struct storage *storage, const struct block_id *block)
 {
     struct shelf *s = shelf_of(storage->host);
     follow_log(s, &storage->disk.log);
-    return find(s, block) != NULL;
+    const struct stored *b = find(s, block);
+    return b != NULL ? retained_bytes_of(b->is.entry) : 0;
 }
 
 int retention_read_block(struct storage *storage, const struct block_id *block)
@@ -170,6 +172,7 @@ int retention_store_block(struct storage *storage, struct entry *e)
     if (!s->is_on)
         world_fail(storage->host->world, "%s keeps a block below level 3", storage->host->options.server_id);
     store(s, e);
+    s->state.changes++;
     wake(storage->host);
     return 0;
 }
@@ -180,7 +183,7 @@ static void deliver_letters(struct shelf *s, struct host *h)
     for (unsigned i = 0; i < s->letter_count; i++) {
         const struct frame_letter *l = &s->letters[i];
         if (!l->is_answer)
-            events.block_requested(events.ctx, l->from_id, &l->is.block);
+            events.run_requested(events.ctx, l->from_id, &l->request);
         else if (events.block_received(events.ctx, l->from_id, l->is.block.number, l->is.entry) != 0)
             world_fail(h->world, "%s refused an honest kept block", h->options.server_id);
         entry_unref(l->is.entry);
@@ -220,9 +223,20 @@ static void post(struct peers *p, uint64_t id, struct frame_letter letter)
     wake(world_find_id(p->host->world, id));
 }
 
+bool peers_serves_runs(const struct peers *p, uint64_t id)
+{
+    return peers_is_connected(p, id);
+}
+
+void peers_request_run(struct peers *p, uint64_t id, const struct run_request *request)
+{
+    post(p, id, (struct frame_letter){.request = *request});
+}
+
 void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block)
 {
-    post(p, id, (struct frame_letter){.is.block = *block});
+    (void)id, (void)block;
+    world_fail(p->host->world, "%s asks for a single block, although all serve runs", p->host->options.server_id);
 }
 
 void peers_send_block(struct peers *p, uint64_t id, uint64_t number, struct entry *e)

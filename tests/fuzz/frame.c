@@ -31,6 +31,8 @@ static void send_again(const struct frame *f)
         frame_put_refuse(&out, f->text);
     } else if (f->kind == FRAME_BLOCK_REQUEST) {
         frame_put_block_request(&out, &f->block);
+    } else if (f->kind == FRAME_RUN_REQUEST) {
+        frame_put_run_request(&out, &f->run);
     } else if (f->kind == FRAME_BLOCK) {
         frame_put_block(&out, f->block.number, f->retained);
     } else if (f->kind == FRAME_CALL) {

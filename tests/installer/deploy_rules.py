@@ -146,6 +146,14 @@ def test_order():
     assert "Go op-conductor sequences there" in rules.obstacle_to_restart(hosts[1], hosts, True)
 
 
+def test_a_voter_that_fetches_payloads_holds_up_the_others():
+    hosts = cluster("ready", "ready", "ready")
+    kept = parse_status({"kept": {"awaited": {"count": 70, "first": 11, "last": 80}, "awaited_member": "c"}})
+    hosts[2].status.awaited_member, hosts[2].status.awaited_payloads = kept.awaited_member, kept.awaited_payloads
+    assert "c is still fetching the payloads of 70" in rules.obstacle_to_restart(hosts[1], hosts, True)
+    assert rules.obstacle_to_restart(hosts[2], hosts, True) == ""
+
+
 @pytest.mark.parametrize("reason", ["paused", "drained", "held_down"])
 def test_a_reason_that_hides_a_dead_op_node(reason):
     hosts = cluster("ready", "ready", reason)

@@ -439,6 +439,30 @@ tests:
               runbook: docs/runbooks.md#opconductorl1endpointbehind
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
               runbook_url: ""
+  - name: too few voters have some payloads
+    interval: 5s
+    input_series:
+      - {series: 'op_conductor_following{job="conductors",instance="a"}', values: '1x90'}
+      - {series: 'op_conductor_kept_below_quorum_blocks{job="conductors",instance="a"}', values: '0x10 2692x80'}
+      - {series: 'op_conductor_kept_below_quorum_first_number{job="conductors",instance="a"}', values: '0x10 12000001x80'}
+      - {series: 'op_conductor_kept_below_quorum_last_number{job="conductors",instance="a"}', values: '0x10 12002692x80'}
+      - {series: 'op_conductor_following{job="other",instance="b"}', values: '1x90'}
+      - {series: 'op_conductor_kept_below_quorum_blocks{job="other",instance="b"}', values: '0x90'}
+      - {series: 'op_conductor_following{job="other",instance="cut-off"}', values: '0x90'}
+      - {series: 'op_conductor_kept_below_quorum_blocks{job="other",instance="cut-off"}', values: '5x90'}
+      - {series: 'op_conductor_kept_below_quorum_first_number{job="other",instance="cut-off"}', values: '7x90'}
+    alert_rule_test:
+      - {eval_time: 350s, alertname: OpConductorPayloadsBelowQuorum}
+      - eval_time: 360s
+        alertname: OpConductorPayloadsBelowQuorum
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "Fewer than a quorum of voters have unsafe blocks from 12000001 to 12002692"
+              description: "The chain continues, but one more lost disk could make these blocks impossible to replay. Do not replace a member or its storage. Run conductorctl doctor, and check op-batcher."
+              runbook: docs/runbooks.md#opconductorpayloadsbelowquorum
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpayloadsbelowquorum
+              runbook_url: ""
   - name: the kept blocks reach their cap
     interval: 5s
     input_series:

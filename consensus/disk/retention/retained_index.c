@@ -63,6 +63,20 @@ static uint64_t digest_of(const struct block_id *block)
     return folded;
 }
 
+/* Returns the position of the file's first item above block `number`. */
+static size_t find_above(const struct retained_file *f, uint64_t number)
+{
+    size_t low = 0, high = f->count;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+        if (f->items[middle].number > number)
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
 void retained_index_add(struct retained_index *x, struct retained_file *f, const struct block_id *block, uint64_t index,
                         uint64_t offset, uint64_t bytes)
 {
@@ -70,10 +84,14 @@ void retained_index_add(struct retained_index *x, struct retained_file *f, const
     if (items == NULL)
         return;
     f->items = items;
-    items[f->count++] = (struct retained_item){.number = block->number,
-                                               .digest = digest_of(block),
-                                               .at = (uint32_t)(offset / DISK_BLOCK),
-                                               .len = (uint32_t)(bytes / DISK_BLOCK)};
+    const size_t at = find_above(f, block->number);
+    memmove(items + at + 1, items + at, (f->count++ - at) * sizeof *items);
+    items[at] = (struct retained_item){.number = block->number,
+                                       .digest = digest_of(block),
+                                       .at = (uint32_t)(offset / DISK_BLOCK),
+                                       .len = (uint32_t)(bytes / DISK_BLOCK)};
+    if (at < f->unverified)
+        f->unverified++;
     f->low = min_u64(f->low, block->number);
     f->high = max_u64(f->high, block->number);
     f->first_index = min_u64(f->first_index, index);
@@ -96,11 +114,6 @@ void retained_index_forget(struct retained_index *x, struct retained_file *f, ui
     f->unverified = min_u64(f->unverified, left);
 }
 
-static bool is_at(const struct retained_file *f, size_t i, uint64_t number, uint64_t digest)
-{
-    return i < f->count && f->items[i].number == number && f->items[i].digest == digest;
-}
-
 const struct retained_item *retained_index_find(const struct retained_index *x, const struct block_id *block,
                                                 const struct retained_file **ret_file)
 {
@@ -110,8 +123,8 @@ const struct retained_item *retained_index_find(const struct retained_index *x, 
         const struct retained_file *f = &x->files[n];
         if (block->number < f->low || block->number > f->high || (best != NULL && f->is_fetched))
             continue;
-        for (size_t i = 0; i < f->count; i++) {
-            if (!is_at(f, i, block->number, digest))
+        for (size_t i = find_above(f, block->number); i-- > 0 && f->items[i].number == block->number;) {
+            if (f->items[i].digest != digest)
                 continue;
             const bool is_newer = best == NULL || *ret_file != f || f->items[i].at > best->at;
             if (is_newer) {
@@ -121,24 +134,6 @@ const struct retained_item *retained_index_find(const struct retained_index *x, 
         }
     }
     return best;
-}
-
-bool retained_index_has(struct retained_index *x, const struct block_id *block)
-{
-    const struct retained_file *f = NULL;
-    uint64_t digest = digest_of(block);
-    /* Callers usually walk along the chain, so first try the previous lookup's result and its two neighbours. */
-    for (size_t step = 0; step < 3 && x->hint_file < x->count; step++)
-        if (is_at(&x->files[x->hint_file], x->hint_item + step - 1, block->number, digest)) {
-            x->hint_item = x->hint_item + step - 1;
-            return true;
-        }
-    const struct retained_item *item = retained_index_find(x, block, &f);
-    if (item == NULL)
-        return false;
-    x->hint_file = (size_t)(f - x->files);
-    x->hint_item = (size_t)(item - f->items);
-    return true;
 }
 
 /* ---- choosing files to delete ---- */

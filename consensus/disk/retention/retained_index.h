@@ -28,7 +28,7 @@ struct retained_file {
      * segment. If false, the policy's head may be older than the file's newest blocks, so blocks above that head must
      * not be deleted yet. */
     bool is_policy_current;
-    struct retained_item *items;
+    struct retained_item *items; /* Sorted by block number. */
     size_t count;
 };
 
@@ -37,8 +37,6 @@ struct retained_index {
     size_t count;
     uint64_t last_serial;
     uint64_t block_bytes; /* The total size of all items. */
-    /* The position of the last block found, whose neighbours are usually looked up next. */
-    size_t hint_file, hint_item;
 };
 
 void retained_index_close(struct retained_index *x);
@@ -59,7 +57,6 @@ void retained_index_add(struct retained_index *x, struct retained_file *f, const
 /* Removes the blocks whose records begin in the byte range [from_offset, to_offset). */
 void retained_index_forget(struct retained_index *x, struct retained_file *f, uint64_t from_offset, uint64_t to_offset);
 
-bool retained_index_has(struct retained_index *x, const struct block_id *block);
 /* Finds a block by number and hash, or returns NULL. If there are several copies, returns the one that the log wrote
  * last. An earlier copy may be an invalid block whose contents did not match its hash, and that was discarded before
  * the real block was committed under the same hash. */

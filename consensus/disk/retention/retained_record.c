@@ -2,6 +2,7 @@
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/base/min_max.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -10,17 +11,17 @@
 /* Verification reads a record in pieces of this size. */
 #define PIECE_BYTES ((uint64_t)128 << 10)
 
-int retained_record_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry)
+static struct entry *new_entry(uint64_t bytes)
+{
+    return entry_new(ENTRY_COMMAND, 0, min_u64(bytes - ENTRY_HEADER_BYTES, ENTRY_PAYLOAD_MAX_BYTES));
+}
+
+/* Takes ownership of `e`, whose buffer was filled with the result `rc`. */
+static int accept_if_intact(uint64_t salt, struct entry *e, int rc, struct entry **ret_entry)
 {
     struct segment_header h;
     size_t room;
-    uint64_t most = bytes - ENTRY_HEADER_BYTES;
-    struct entry *e = entry_new(ENTRY_COMMAND, 0, most < ENTRY_PAYLOAD_MAX_BYTES ? most : ENTRY_PAYLOAD_MAX_BYTES);
-    if (e == NULL)
-        return -ENOMEM;
-    uint8_t *buffer = entry_buffer(e, &room);
-    int rc = fd_pread_all(fd, buffer, room, offset);
-    if (rc == 0 && (!segment_read_header(salt, buffer, &h) || !entry_shorten(e, le32toh(h.len)) ||
+    if (rc == 0 && (!segment_read_header(salt, entry_buffer(e, &room), &h) || !entry_shorten(e, le32toh(h.len)) ||
                     entry_crc(e) != le32toh(h.data_crc)))
         rc = OC_ECORRUPT;
     if (rc == 0)
@@ -28,6 +29,27 @@ int retained_record_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes,
     else
         entry_unref(e);
     return rc;
+}
+
+int retained_record_read(int fd, uint64_t salt, uint64_t offset, uint64_t bytes, struct entry **ret_entry)
+{
+    size_t room;
+    struct entry *e = new_entry(bytes);
+    if (e == NULL)
+        return -ENOMEM;
+    uint8_t *buffer = entry_buffer(e, &room);
+    return accept_if_intact(salt, e, fd_pread_all(fd, buffer, room, offset), ret_entry);
+}
+
+int retained_record_copy(const uint8_t *record, uint64_t salt, uint64_t bytes, struct entry **ret_entry)
+{
+    size_t room;
+    struct entry *e = new_entry(bytes);
+    if (e == NULL)
+        return -ENOMEM;
+    uint8_t *buffer = entry_buffer(e, &room);
+    memcpy(buffer, record, room);
+    return accept_if_intact(salt, e, 0, ret_entry);
 }
 
 int retained_record_verify(int fd, uint64_t salt, uint64_t offset, uint64_t bytes)
@@ -47,10 +69,9 @@ int retained_record_verify(int fd, uint64_t salt, uint64_t offset, uint64_t byte
     return crc == le32toh(h.data_crc) ? 0 : OC_ECORRUPT;
 }
 
-int retained_record_write(int fd, uint64_t salt, uint64_t offset, struct entry *e)
+const uint8_t *retained_record_seal(uint64_t salt, struct entry *e, size_t *ret_bytes)
 {
-    size_t bytes;
-    uint8_t *buffer = entry_buffer(e, &bytes);
+    uint8_t *buffer = entry_buffer(e, ret_bytes);
     struct segment_header h = {.magic = htole32(SEGMENT_MAGIC),
                                .salt = htole64(salt),
                                .len = htole32((uint32_t)entry_len(e)),
@@ -58,5 +79,5 @@ int retained_record_write(int fd, uint64_t salt, uint64_t offset, struct entry *
                                .type = ENTRY_COMMAND};
     h.header_crc = htole32(segment_header_crc(&h));
     memcpy(buffer, &h, sizeof h);
-    return disk_file_write_at(fd, buffer, bytes, offset);
+    return buffer;
 }

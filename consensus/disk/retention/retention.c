@@ -1,4 +1,5 @@
 /* The parts of retention that run in the event loop and in the disk thread. retention.h explains the design. */
+#include "consensus/disk/retention/eviction_note.h"
 #include "consensus/disk/retention/retention_internal.h"
 #include "consensus/disk/storage_internal.h"
 #include "shared/base/err.h"
@@ -51,6 +52,7 @@ static void free_retention(struct retention *r)
     for (unsigned i = 0; i < r->reads_done; i++)
         entry_unref(r->reads[i].entry);
     retained_index_close(&r->index);
+    free(r->batch);
     fd_close(&r->old_fd);
     pthread_cond_destroy(&r->wake);
     pthread_mutex_destroy(&r->mutex);
@@ -132,7 +134,6 @@ static void note_append(void *ctx, uint64_t first, uint64_t offset, uint64_t ind
         f->log_first = first;
         retained_index_add(&r->index, f, &block, index, offset, segment_record_bytes(entry_len(e)));
     }
-    r->changes++;
     pthread_mutex_unlock(&r->mutex);
 }
 
@@ -223,16 +224,17 @@ static struct retention_hooks make_hooks(struct retention *r)
 int retention_start(const struct storage *s, int wake_fd, struct retention_hooks *ret_hooks)
 {
     const struct segments *log = &s->segments;
-    struct retention *r = malloc(sizeof *r);
+    struct retention *r = calloc(1, sizeof *r);
     if (r == NULL)
         return -ENOMEM;
-    *r = (struct retention){.dir_fd = log->dir_fd,
-                            .wake_fd = wake_fd,
-                            .salt = log->salt,
-                            .segment_bytes = log->segment_bytes,
-                            .peek = s->peek,
-                            .free_bytes = disk_file_free_bytes(log->dir_fd),
-                            .old_fd = -1};
+    r->dir_fd = log->dir_fd;
+    r->wake_fd = wake_fd;
+    r->salt = log->salt;
+    r->segment_bytes = log->segment_bytes;
+    r->peek = s->peek;
+    r->free_bytes = disk_file_free_bytes(log->dir_fd);
+    r->old_fd = -1;
+    r->noted_evicted_number = eviction_note_read(r->dir_fd, &r->evicted_number) == 0 ? r->evicted_number : UINT64_MAX;
     pthread_mutex_init(&r->mutex, NULL);
     disk_init_condition(&r->wake);
     int rc = list_files(r, log);
@@ -251,9 +253,10 @@ void retention_set_policy(struct storage *s, const struct retention_policy *poli
     pthread_mutex_lock(&r->mutex);
     r->policy = *policy;
     r->has_policy = true;
+    r->evicted_number = min_u64(max_u64(r->evicted_number, policy->evicted_to), policy->head);
     for (size_t i = 0; i < r->index.count; i++)
         r->index.files[i].is_policy_current = true;
-    if (retention_next_to_delete(r) != NULL)
+    if (retention_next_to_delete(r) != NULL || r->evicted_number != r->noted_evicted_number)
         unlock_and_wake(r);
     else
         pthread_mutex_unlock(&r->mutex);
@@ -273,8 +276,9 @@ struct retention_status retention_poll_status(struct storage *s)
                                            .quarantine_bytes = retained_index_quarantine_bytes(&r->index, &r->policy),
                                            .cap_bytes = retention_current_cap(r),
                                            .step_bytes = r->segment_bytes,
-                                           .is_loading = retained_index_unscanned(&r->index) != NULL,
-                                           .is_writing = r->write_count > 0};
+                                           .unwritten_bytes = r->write_bytes,
+                                           .queued_reads = r->read_count,
+                                           .is_loading = retained_index_unscanned(&r->index) != NULL};
     r->lost_number = 0;
     pthread_mutex_unlock(&r->mutex);
     return state;
@@ -289,13 +293,15 @@ struct disk_space retention_disk_space(struct storage *s)
     return space;
 }
 
-bool retention_has_block(struct storage *s, const struct block_id *block)
+uint64_t retention_block_bytes(struct storage *s, const struct block_id *block)
 {
     struct retention *r = s->segments.retention.ctx;
+    const struct retained_file *f = NULL;
     pthread_mutex_lock(&r->mutex);
-    bool has = retained_index_has(&r->index, block);
+    const struct retained_item *item = retained_index_find(&r->index, block, &f);
+    const uint64_t bytes = item != NULL ? (uint64_t)item->len * DISK_BLOCK : 0;
     pthread_mutex_unlock(&r->mutex);
-    return has;
+    return bytes;
 }
 
 int retention_read_block(struct storage *s, const struct block_id *block)
@@ -318,6 +324,7 @@ bool retention_poll_read(struct storage *s, struct retention_read *ret)
         return false;
     }
     *ret = r->reads[0];
+    r->done_bytes -= ret->entry != NULL ? entry_len(ret->entry) : 0;
     if (--r->reads_done > 0)
         (void)eventfd_write(r->wake_fd, 1);
     memmove(r->reads, r->reads + 1, --r->read_count * sizeof r->reads[0]);
@@ -332,8 +339,10 @@ int retention_store_block(struct storage *s, struct entry *e)
         return OC_EVERSION;
     pthread_mutex_lock(&r->mutex);
     bool has_room = r->write_count < RETENTION_WRITES_MAX;
-    if (has_room)
+    if (has_room) {
         r->writes[r->write_count++] = entry_ref(e);
+        r->write_bytes += segment_record_bytes(entry_len(e));
+    }
     unlock_and_wake(r);
     return has_room ? 0 : OC_EFULL;
 }

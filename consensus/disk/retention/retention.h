@@ -17,7 +17,8 @@
  * The cap. The retained files may use at most policy.max_bytes, and at most half of the space that would be free
  * without them after a reserve for the log. Above the cap, files are evicted: first those with only quarantined blocks,
  * then those with the oldest blocks. The cap never evicts the window, which can therefore exceed it. If a write of the
- * log or of a snapshot finds the disk full, any retained file may be deleted, because the log matters more.
+ * log or of a snapshot finds the disk full, any retained file may be deleted, because the log matters more. The highest
+ * evicted block is stored (eviction_note.h).
  *
  * Crash safety. The index is never stored. After a start, the files' record headers are scanned, newest file first,
  * while the server already votes and commits. Until that scan has ended and a policy has arrived, only a full disk
@@ -47,17 +48,18 @@ struct retention_policy {
     uint64_t from, head;
     uint64_t window_from; /* The first block of the window. The cap evicts no block from this number on. */
     uint64_t max_bytes;   /* The configured retention cap, which excludes the log's segments. */
+    uint64_t evicted_to;  /* The caller has given up on the missing payloads up to this block, because of a cap. */
     struct quarantine quarantines[QUARANTINES_MAX]; /* Discarded blocks that stay until the cap is reached. */
 };
 /* Sets which blocks to retain. Before the first call, files are deleted only if the disk is full. */
 void retention_set_policy(struct storage *s, const struct retention_policy *policy);
 
 struct retention_status {
-    uint64_t changes; /* A counter that increases when blocks are added or lost. */
+    uint64_t changes; /* A counter that increases when blocks are stored, found or lost, but not as the log grows. */
     /* The highest block number that was lost since the last poll, through deletion, truncation or a failed read. It is
      * 0 if none was. */
     uint64_t lost_number;
-    uint64_t evicted_number;    /* The highest needed block evicted for lack of space since the start, or 0. */
+    uint64_t evicted_number;    /* The highest needed block evicted for lack of space, or 0. */
     uint64_t damaged_total;     /* The number of reads and verifications that found damage. */
     uint64_t log_damaged_total; /* How many of those found it in a segment that is still part of the log. */
     uint64_t block_bytes;       /* The size of all indexed blocks, including those in the log. */
@@ -65,18 +67,26 @@ struct retention_status {
     uint64_t quarantine_bytes;  /* The size of the files that are retained only for quarantined blocks. */
     uint64_t cap_bytes;         /* The effective cap: policy.max_bytes, or less if free space is short. */
     uint64_t step_bytes;        /* The usual size of a file, and thus of one eviction. */
-    bool is_loading;            /* The files are still being scanned for blocks after a start. */
-    bool is_writing;            /* A block from retention_store_block is still waiting to be written. */
+    uint64_t unwritten_bytes;   /* The size of the blocks from retention_store_block that wait to be written. */
+    unsigned queued_reads;
+    bool is_loading; /* The files are still being scanned for blocks after a start. */
 };
 struct retention_status retention_poll_status(struct storage *s);
 /* Returns what the retention thread has last measured, which it does at every feature level. */
 struct disk_space retention_disk_space(struct storage *s);
 
-/* Returns true if the block is in a log segment or a retained file. Only the in-memory index is consulted, so a damaged
- * block counts as present until a read or the background verification reaches it. */
-bool retention_has_block(struct storage *s, const struct block_id *block);
-/* Queues the read of a block. retention_poll_read returns the results in the order of the requests. Returns 0, or
- * OC_EFULL if too many reads are pending. */
+/* Returns the size of the block's record in a log segment or a retained file, or 0 if there is none. Only the in-memory
+ * index is consulted, so a damaged block counts as present until a read or the background verification reaches it. */
+uint64_t retention_block_bytes(struct storage *s, const struct block_id *block);
+
+static inline bool retention_has_block(struct storage *s, const struct block_id *block)
+{
+    return retention_block_bytes(s, block) != 0;
+}
+
+#define RETENTION_READS_MAX 512
+/* Queues the read of a block. Queued blocks that are adjacent on disk are read together. retention_poll_read returns
+ * the results in the order of the requests. Returns 0, or OC_EFULL if RETENTION_READS_MAX reads are pending. */
 int retention_read_block(struct storage *s, const struct block_id *block);
 struct retention_read {
     struct block_id block;

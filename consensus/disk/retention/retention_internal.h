@@ -7,7 +7,8 @@
 #include "consensus/disk/retention/retention.h"
 #include "consensus/disk/segment.h"
 
-enum { RETENTION_READS_MAX = 64, RETENTION_WRITES_MAX = 16 };
+/* A fetch limits its unwritten bytes, and this many of the smallest records exceed that limit. */
+enum { RETENTION_WRITES_MAX = 4096 };
 
 struct retention {
     int dir_fd, wake_fd;
@@ -29,11 +30,15 @@ struct retention {
     unsigned read_count, reads_done;
     struct entry *writes[RETENTION_WRITES_MAX];
     unsigned write_count;
+    uint64_t done_bytes, write_bytes; /* The size of the complete reads, and of the queued writes. */
+    /* What the file `evicted` says, or UINT64_MAX if it has yet to be written, and when a write has last failed. */
+    uint64_t noted_evicted_number, note_failed_ms;
     /* Only the retention thread uses the fields below. */
     uint64_t scan_serial, scan_at; /* The file that is being scanned, and the offset reached. */
     uint64_t write_serial;         /* The file that retention_store_block appends to, or 0 if there is none. */
     int old_fd;                    /* An unlinked file whose space is being freed in pieces, or -1. */
     uint64_t old_bytes;
+    uint8_t *batch;       /* The buffer for reading or writing several records, or NULL while none is needed. */
     uint64_t measured_ms; /* When free_bytes was last measured. */
     uint64_t scrubbed_ms; /* When the last one-second round of checksum verification (scrub.c) began. */
     /* The bytes verified in the current one-second round. Bytes above the round's limit count against the next

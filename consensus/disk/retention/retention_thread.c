@@ -1,5 +1,6 @@
 /* The retention thread. Each step begins and ends with the mutex held, and releases it during disk I/O. The disk thread
  * may change the index meanwhile, so a step looks its file up again by serial number after the I/O. */
+#include "consensus/disk/retention/eviction_note.h"
 #include "consensus/disk/retention/retained_record.h"
 #include "consensus/disk/retention/retention_internal.h"
 #include "consensus/disk/segment_scan.h"
@@ -7,6 +8,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/io_priority.h"
+#include "shared/base/min_max.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -21,8 +23,9 @@
 #define FREE_STEP_BYTES ((uint64_t)2 << 20)
 #define FREE_PAUSE_MS 1
 #define MEASURE_PERIOD_MS 1000 /* How often free space is measured, because other programs may fill the disk. */
-/* Reading pauses while this many completed reads wait for the event loop, because each holds a block in memory. */
-#define READS_AHEAD 2
+/* A read or write of several records ends at this size. A larger one would hold up the log's writes. Reading also
+ * pauses while this much waits in memory for the event loop. */
+#define BATCH_BYTES ((uint64_t)2 << 20)
 
 static void wake_loop(const struct retention *r)
 {
@@ -47,25 +50,79 @@ static bool is_shortage(int rc)
     return rc == -ENOMEM || rc == -EMFILE || rc == -ENFILE;
 }
 
-/* ---- reading a block ---- */
+/* Records pass through one buffer of a huge page, which a virtual disk moves several times faster than their own small
+ * pages. Returns false if out of memory, in which case they are moved one by one. */
+static bool has_batch_buffer(struct retention *r)
+{
+    if (r->batch == NULL)
+        r->batch = disk_file_alloc_buffer(BATCH_BYTES);
+    return r->batch != NULL;
+}
 
-static int read_item(const struct retention *r, const struct retained_file *f, const struct retained_item *item,
-                     struct retention_read *read)
+/* ---- reading blocks ---- */
+
+/* The next queued reads, as far as their records follow each other in one file. */
+struct read_batch {
+    struct retained_file file;
+    struct retained_item first;
+    unsigned count;
+    uint64_t total_bytes;
+    struct retention_read reads[RETENTION_READS_MAX];
+    uint64_t bytes[RETENTION_READS_MAX];
+};
+
+static void plan_reads(const struct retention *r, struct read_batch *b)
+{
+    b->total_bytes = 0;
+    for (b->count = 0; r->reads_done + b->count < r->read_count; b->count++) {
+        const struct retained_file *f = NULL;
+        b->reads[b->count] = r->reads[r->reads_done + b->count];
+        const struct retained_item *item = retained_index_find(&r->index, &b->reads[b->count].block, &f);
+        if (item == NULL)
+            return;
+        b->bytes[b->count] = (uint64_t)item->len * DISK_BLOCK;
+        if (b->count == 0) {
+            b->file = *f;
+            b->first = *item;
+        } else if (f->serial != b->file.serial || item->at != b->first.at + b->total_bytes / DISK_BLOCK ||
+                   b->total_bytes + b->bytes[b->count] > BATCH_BYTES) {
+            return;
+        }
+        b->total_bytes += b->bytes[b->count];
+    }
+}
+
+/* Drops the entry of a successful read if it is not the requested block. */
+static int check_block(const struct retention *r, struct retention_read *read)
 {
     struct block_id found;
-    int fd = retention_open_file(r, f);
-    if (fd < 0)
-        return fd;
-    int rc = retained_record_read(fd, r->salt, (uint64_t)item->at * DISK_BLOCK, (uint64_t)item->len * DISK_BLOCK,
-                                  &read->entry);
-    fd_close(&fd);
-    if (rc != 0)
-        return rc;
     if (r->peek(entry_payload(read->entry), entry_len(read->entry), &found) && block_id_equal(&found, &read->block))
         return 0;
     entry_unref(read->entry);
-    read->entry = NULL;
     return OC_ECORRUPT;
+}
+
+/* Returns how many of the batch's first blocks were read, or the error of the first one. If the records cannot be read
+ * together, the first is read alone, so that an error is blamed on the right block. */
+static int read_batch(struct retention *r, struct read_batch *b)
+{
+    const uint64_t offset = (uint64_t)b->first.at * DISK_BLOCK;
+    int fd = retention_open_file(r, &b->file), rc = 0;
+    if (fd < 0)
+        return fd;
+    const bool has_all = b->count > 1 && has_batch_buffer(r) && fd_pread_all(fd, r->batch, b->total_bytes, offset) == 0;
+    unsigned count = 0;
+    for (uint64_t at = 0; count < (has_all ? b->count : 1); at += b->bytes[count++]) {
+        struct retention_read *read = &b->reads[count];
+        rc = has_all ? retained_record_copy(r->batch + at, r->salt, b->bytes[count], &read->entry)
+                     : retained_record_read(fd, r->salt, offset, b->bytes[count], &read->entry);
+        if (rc == 0)
+            rc = check_block(r, read);
+        if (rc != 0)
+            break;
+    }
+    fd_close(&fd);
+    return count > 0 ? (int)count : rc;
 }
 
 bool retention_note_damage(struct retention *r, uint64_t serial, const struct retained_item *item, int rc)
@@ -94,27 +151,30 @@ bool retention_note_damage(struct retention *r, uint64_t serial, const struct re
     return true;
 }
 
-static void read_block(struct retention *r)
+static void read_blocks(struct retention *r)
 {
-    struct retention_read read = r->reads[r->reads_done];
-    const struct retained_file *found_file = NULL;
-    const struct retained_item *found = retained_index_find(&r->index, &read.block, &found_file);
-    if (found != NULL) {
-        const struct retained_file file = *found_file;
-        const struct retained_item item = *found;
-        pthread_mutex_unlock(&r->mutex);
-        int rc = read_item(r, &file, &item, &read);
-        pthread_mutex_lock(&r->mutex);
-        if (retention_note_damage(r, file.serial, &item, rc))
-            return; /* The request stays queued, and the next step looks for another copy of the block. */
+    struct read_batch b;
+    int count = 0;
+    plan_reads(r, &b);
+    if (b.count == 0) {
+        retention_note_loss(r, r->reads[r->reads_done].block.number);
     } else {
-        retention_note_loss(r, read.block.number);
+        pthread_mutex_unlock(&r->mutex);
+        count = read_batch(r, &b);
+        pthread_mutex_lock(&r->mutex);
+        if (count < 0 && retention_note_damage(r, b.file.serial, &b.first, count))
+            return; /* The request stays queued, and the next step looks for another copy of the block. */
     }
-    r->reads[r->reads_done++] = read;
+    for (int i = 0; i < count; i++) {
+        r->reads[r->reads_done++] = b.reads[i];
+        r->done_bytes += entry_len(b.reads[i].entry);
+    }
+    if (count <= 0)
+        r->reads_done++;
     wake_loop(r);
 }
 
-/* ---- storing a block ---- */
+/* ---- storing blocks ---- */
 
 /* Returns the file for the next block from retention_store_block, and adds a new one if the current file is full.
  * Returns NULL if out of memory. */
@@ -131,12 +191,20 @@ static struct retained_file *find_write_file(struct retention *r, uint64_t bytes
     return f;
 }
 
-static int write_record(const struct retention *r, uint64_t offset, struct entry *e)
+/* The event loop only appends to `writes`, so its first entries may be read without the mutex. */
+static int write_records(const struct retention *r, uint64_t offset, unsigned count)
 {
     char name[NUMBERED_NAME_SIZE];
+    size_t total = 0, bytes;
+    const uint8_t *record = NULL;
+    for (unsigned i = 0; i < count; i++, total += bytes) {
+        record = retained_record_seal(r->salt, r->writes[i], &bytes);
+        if (count > 1)
+            memcpy(r->batch + total, record, bytes);
+    }
     disk_file_name(r->write_serial, RETAINED_SUFFIX, name);
     int fd = disk_file_open_direct(r->dir_fd, name, O_WRONLY | (offset == 0 ? O_CREAT : 0));
-    int rc = fd < 0 ? fd : retained_record_write(fd, r->salt, offset, e);
+    int rc = fd < 0 ? fd : disk_file_write_at(fd, count > 1 ? r->batch : record, total, offset);
     if (fd >= 0)
         fd_close(&fd);
     const bool is_new_file = offset == 0;
@@ -145,31 +213,47 @@ static int write_record(const struct retention *r, uint64_t offset, struct entry
     return rc;
 }
 
-static void write_block(struct retention *r)
+static uint64_t queued_bytes(const struct retention *r, unsigned i)
 {
-    struct entry *e = r->writes[0];
-    struct block_id block;
-    uint64_t bytes = segment_record_bytes(entry_len(e));
+    return segment_record_bytes(entry_len(r->writes[i]));
+}
+
+static void index_writes(struct retention *r, struct retained_file *f, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct block_id block;
+        if (r->peek(entry_payload(r->writes[i]), entry_len(r->writes[i]), &block))
+            retained_index_add(&r->index, f, &block, 0, f->bytes, queued_bytes(r, i));
+        f->bytes += queued_bytes(r, i);
+        r->free_bytes = saturating_sub(r->free_bytes, queued_bytes(r, i));
+    }
+}
+
+/* Writes as many of the queued blocks as the current file and one batch have room for. They share one sync. */
+static void write_blocks(struct retention *r)
+{
+    uint64_t bytes = queued_bytes(r, 0);
+    unsigned count = 1;
     /* Leave enough free space for the log's next segments. */
-    bool has_space = r->free_bytes / 2 > r->segment_bytes + bytes;
-    struct retained_file *f =
-        has_space && r->peek(entry_payload(e), entry_len(e), &block) ? find_write_file(r, bytes) : NULL;
+    struct retained_file *f = r->free_bytes / 2 > r->segment_bytes + bytes ? find_write_file(r, bytes) : NULL;
     if (f != NULL) {
-        uint64_t offset = f->bytes;
+        const uint64_t offset = f->bytes, room = min_u64(BATCH_BYTES, saturating_sub(r->segment_bytes, offset));
+        while (count < r->write_count && bytes + queued_bytes(r, count) <= room && has_batch_buffer(r))
+            bytes += queued_bytes(r, count++);
         pthread_mutex_unlock(&r->mutex);
-        int rc = write_record(r, offset, e);
+        const int rc = write_records(r, offset, count);
         pthread_mutex_lock(&r->mutex);
         f = retained_index_file(&r->index, r->write_serial);
-        if (rc == 0 && f != NULL) {
-            retained_index_add(&r->index, f, &block, 0, offset, bytes);
-            f->bytes += bytes;
-            r->free_bytes -= bytes < r->free_bytes ? bytes : r->free_bytes;
-        } else {
+        if (rc == 0 && f != NULL)
+            index_writes(r, f, count);
+        else
             r->write_serial = 0;
-        }
     }
-    entry_unref(e);
-    memmove(r->writes, r->writes + 1, --r->write_count * sizeof(struct entry *));
+    for (unsigned i = 0; i < count; i++)
+        entry_unref(r->writes[i]);
+    r->write_count -= count;
+    r->write_bytes -= bytes;
+    memmove(r->writes, r->writes + count, r->write_count * sizeof(struct entry *));
     r->changes++;
     wake_loop(r);
 }
@@ -221,11 +305,31 @@ static bool scan_piece(struct retention *r, const struct retained_file file)
 
 /* ---- deleting ---- */
 
+static bool is_note_due(const struct retention *r)
+{
+    return r->is_enabled && r->has_policy && r->evicted_number != r->noted_evicted_number &&
+           (r->note_failed_ms == 0 || clock_mono_ms() - r->note_failed_ms >= MEASURE_PERIOD_MS);
+}
+
+static void write_note(struct retention *r)
+{
+    const uint64_t number = r->evicted_number;
+    pthread_mutex_unlock(&r->mutex);
+    const int rc = eviction_note_write(r->dir_fd, number);
+    pthread_mutex_lock(&r->mutex);
+    if (rc == 0)
+        r->noted_evicted_number = number;
+    r->note_failed_ms = rc == 0 ? 0 : clock_mono_ms();
+}
+
+/* The note comes first, so that neither a crash nor a backup finds the payloads gone without it. */
 static void delete_file(struct retention *r, struct retained_file *f)
 {
     char name[NUMBERED_NAME_SIZE];
     r->old_bytes = f->bytes <= SEGMENT_FILE_MAX_BYTES ? f->bytes : 0;
     retention_forget_file(r, f, name);
+    if (is_note_due(r))
+        write_note(r);
     pthread_mutex_unlock(&r->mutex);
     r->old_fd = openat(r->dir_fd, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     (void)unlinkat(r->dir_fd, name, 0);
@@ -245,6 +349,8 @@ static void free_piece(struct retention *r)
 static void measure_space(struct retention *r)
 {
     pthread_mutex_unlock(&r->mutex);
+    free(r->batch); /* An idle member does without it, and a busy one loses little by allocating it once a second. */
+    r->batch = NULL;
     uint64_t free_bytes = disk_file_free_bytes(r->dir_fd);
     const struct disk_space space = disk_file_measure_space(r->dir_fd);
     pthread_mutex_lock(&r->mutex);
@@ -257,12 +363,14 @@ static void measure_space(struct retention *r)
 static uint64_t run_step(struct retention *r)
 {
     struct retained_file *f;
-    if (r->reads_done < r->read_count && r->reads_done < READS_AHEAD) {
-        read_block(r);
+    if (r->reads_done < r->read_count && r->done_bytes < BATCH_BYTES) {
+        read_blocks(r);
     } else if (r->old_fd < 0 && clock_mono_ms() - r->measured_ms >= MEASURE_PERIOD_MS) {
         measure_space(r);
-    } else if (r->write_count > 0) {
-        write_block(r);
+    } else if (is_note_due(r)) {
+        write_note(r);
+    } else if (r->write_count > 0 && retention_next_to_delete(r) == NULL) { /* A fetch must not outrun the cap. */
+        write_blocks(r);
     } else if ((f = retained_index_unscanned(&r->index)) != NULL) {
         return scan_piece(r, *f) ? 0 : MEASURE_PERIOD_MS;
     } else if (r->old_fd >= 0) {
@@ -287,7 +395,7 @@ void *retention_run(void *retention)
             disk_wait_until(&r->wake, &r->mutex, clock_mono_ns() + sleep_ms * 1000000);
     }
     while (r->write_count > 0)
-        write_block(r);
+        write_blocks(r);
     pthread_mutex_unlock(&r->mutex);
     return NULL;
 }

@@ -60,6 +60,8 @@ def describe_members(hosts: list[Host]) -> None:
             say(f"warning: {host.name}: its --raft.initial-members still has {', '.join(removed)}, which could rejoin "
                 "with empty storage. Correcting that needs a restart, and this cluster is too small for one")
     describe_unlisted(members, hosts)
+    if fetch := rules.describe_fetch(hosts):
+        say(f"warning: {fetch}. Do not replace another host until sudo conductorctl wait-ready succeeds")
 
 
 def warn_of_skipped_replicas(job: Job) -> None:

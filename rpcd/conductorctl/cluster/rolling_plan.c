@@ -278,6 +278,10 @@ struct rolling_step rolling_choose(const struct rolling_plan *plan, const struct
                  status->has_answered ? "no leader is reachable" : "the conductor at --rpc does not answer");
         return step;
     }
+    /* The new version may lose op-node's unsafe blocks, and any voter must then be able to replay them. */
+    step.awaits_payloads = words_describe_awaited(status, step.why);
+    if (step.awaits_payloads)
+        return step;
     if (is_halted_by_pausing(status)) {
         step.action = ROLLING_RESTART;
         return step;

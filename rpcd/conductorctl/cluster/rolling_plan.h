@@ -5,7 +5,7 @@
  *
  * 1. The followers restart one at a time, each only while another voter is ready to sequence, unless it is paused,
  *    drained, in hold-down or a standby. Each must be healthy and at the consensus head again before the next one
- *    restarts.
+ *    restarts. Every step waits while a voter fetches unsafe payloads that the others cannot spare.
  * 2. When only the leader is left, leadership is transferred to a ready voter, preferably a restarted one.
  * 3. During a grace period, the new leader must keep leading and committing blocks, and the op-node that was not
  *    restarted must import them. No op-node may have exited unasked since the rolling restart last found it healthy.
@@ -71,6 +71,7 @@ struct rolling_step {
     unsigned member;
     /* A member whose op-node has not been restarted. Leadership returns to it if the new leader fails. */
     unsigned not_restarted;
+    bool awaits_payloads; /* The obstacle is a fetch, which ends by itself. */
     char why[PREFLIGHT_WHY_SIZE];
 };
 

@@ -384,6 +384,7 @@ static int check_start(const struct rolling *r)
     char warning[256], why[PREFLIGHT_WHY_SIZE];
     struct conductor_status *status = cluster_wait(r->req, cluster_is_settled, NULL, CLUSTER_SETTLE_MS);
     const struct rolling_step step = rolling_choose(&r->plan, status);
+    const bool is_blocked = step.action == ROLLING_WAIT && !step.awaits_payloads;
     int code = CTL_REFUSED;
     if (!status->is_leader)
         cluster_explain_route("refused: ", status);
@@ -391,9 +392,9 @@ static int check_start(const struct rolling *r)
         fprintf(stderr, "conductorctl: refused: not all members are ready. To restart the others only, add --force\n");
     else if (step.action == ROLLING_FINISH)
         fprintf(stderr, "conductorctl: refused: no member has a managed op-node that can be restarted\n");
-    else if ((!r->req->is_forced || step.action == ROLLING_WAIT) && !rolling_can_finish(&r->plan, status, why))
+    else if ((!r->req->is_forced || is_blocked) && !rolling_can_finish(&r->plan, status, why))
         fprintf(stderr, "conductorctl: refused: %s\n", why);
-    else if (step.action == ROLLING_WAIT)
+    else if (is_blocked)
         fprintf(stderr, "conductorctl: refused: %s (see conductorctl status)\n", step.why);
     else
         code = CTL_OK;

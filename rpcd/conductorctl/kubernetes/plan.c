@@ -33,11 +33,11 @@ static bool has_peer_contact(const char *metrics)
     return false;
 }
 
-static bool has_log_lag(const char *metrics)
+/* `name` has the newline before the metric and the space after it. Returns 0 for a missing metric. */
+static double read_metric(const char *metrics, const char *name)
 {
-    static const char name[] = "\nop_conductor_log_lag_seconds ";
     const char *line = strstr(metrics, name);
-    return line != NULL && strtod(line + strlen(name), NULL) * 1000 > (double)LIMIT_LOG_LAG_MS;
+    return line != NULL ? strtod(line + strlen(name), NULL) : 0;
 }
 
 /* Derives a pod's state from its conductor's /ready and /metrics pages. /ready alone is not enough, because it gives
@@ -64,7 +64,9 @@ void rollout_classify(struct rollout_pod *pod, const char *ready, const char *me
 {
     pod->state = find_state(ready, metrics);
     pod->is_held_down = has_reason(ready, READY_HELD_DOWN);
-    pod->log_lags = has_reason(ready, READY_LOG_LAGS) || has_log_lag(metrics);
+    pod->log_lags = has_reason(ready, READY_LOG_LAGS) ||
+                    read_metric(metrics, "\nop_conductor_log_lag_seconds ") * 1000 > (double)LIMIT_LOG_LAG_MS;
+    pod->fetches_payloads = pod->state >= POD_VOTING && read_metric(metrics, "\nop_conductor_kept_awaited_blocks ") > 0;
     pod->is_non_voter = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
     pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&
                              strstr(metrics, "\nop_conductor_sequencing 0\n") == NULL;
@@ -223,9 +225,9 @@ static bool must_keep_revision(const struct rollout *r, const struct rollout_pod
  * of all pods must be stable, and one of these cases must apply:
  * - No pod is healthy, and none may be sequencing, so the chain has already stalled.
  * - Every other pod is healthy, or at least votes and is no worse off than `pod`. A pod whose log lags is worse off
- *   than any whose log does not. If `pod` is a ready voter or may be sequencing, another voter must also be ready to
- *   take over. The exception is a cluster in which an operator has disabled every voter. None would become ready, and
- *   the update would never finish.
+ *   than any whose log does not, and so is one that fetches payloads. If `pod` is a ready voter or may be sequencing,
+ * another voter must also be ready to take over. The exception is a cluster in which an operator has disabled every
+ * voter. None would become ready, and the update would never finish.
  */
 static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, int64_t now_s)
 {
@@ -246,7 +248,7 @@ static bool can_spare(const struct rollout *r, const struct rollout_pod *pod, in
             continue;
         if (!is_healthy && (other->state < POD_VOTING || other->state < pod->state))
             are_others_as_healthy = false;
-        if (other->log_lags && !pod->log_lags)
+        if ((other->log_lags && !pod->log_lags) || (other->fetches_payloads && !pod->fetches_payloads))
             are_others_as_healthy = false;
         if (other->state == POD_READY && !other->is_non_voter)
             has_successor = true;
@@ -329,6 +331,9 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s)
     struct rollout_plan plan = {.is_held = must_wait || lacks_voters(r), .current_revision = r->current_revision};
     bool are_all_ready = true;
     for (const struct rollout_pod *pod = r->pods; pod < r->pods + r->replicas; pod++) {
+        /* Kubernetes would stop the next pod, because one that fetches payloads is ready to take over. */
+        if (pod->state == POD_READY && pod->fetches_payloads)
+            plan.is_held = true;
         if (pod->state == POD_READY)
             continue;
         are_all_ready = false;

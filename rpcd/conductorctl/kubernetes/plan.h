@@ -49,6 +49,7 @@ struct rollout_pod {
     bool is_terminating;
     bool may_be_sequencing;
     bool log_lags; /* The pod votes, but a quorum that depended on it would commit nothing until it has caught up. */
+    bool fetches_payloads; /* The pod lacks payloads of unsafe blocks, so the other pods cannot spare theirs. */
     bool is_held_down;
     bool is_non_voter;        /* The member is a non-voter. This is detected only in the state POD_READY. */
     bool has_ready_condition; /* The pod's Ready condition in Kubernetes, which lags behind `state`. */

@@ -23,7 +23,7 @@ static struct {
 static uint64_t now_ms, next_index;
 static struct entry *entry_in_memory;
 static struct {
-    bool has[NUMBERS];
+    bool has[NUMBERS], stores_nothing;
     struct retention_status state;
     struct retention_policy rule;
     unsigned stored, reads, snapshots;
@@ -31,13 +31,21 @@ static struct {
 static struct {
     uint64_t id, number;
     unsigned wanted, given, denied;
+    struct run_request run;
 } sent;
+static struct {
+    struct payload_holdings holdings;
+    bool is_old; /* It runs 0.6.0. */
+} peer[FOLLOWER + 1];
 
 /* ---- in place of the rest of the worker ---- */
 
 struct driver_view core_view(const struct core *core)
 {
-    static const struct membership members = {.count = 3, .members = {{.id = SELF}, {.id = LEADER}, {.id = FOLLOWER}}};
+    static const struct membership members = {.count = 3,
+                                              .members = {{.id = SELF, .role = MEMBER_VOTER},
+                                                          {.id = LEADER, .role = MEMBER_VOTER},
+                                                          {.id = FOLLOWER, .role = MEMBER_VOTER}}};
     (void)core;
     return (struct driver_view){
         .membership = &members, .leader_id = LEADER, .applied_index = next_index, .durable_index = next_index};
@@ -69,11 +77,11 @@ struct retention_status retention_poll_status(struct storage *s)
     return state;
 }
 
-bool retention_has_block(struct storage *s, const struct block_id *block)
+uint64_t retention_block_bytes(struct storage *s, const struct block_id *block)
 {
     const struct block_id ours = make_block(block->number, 1);
     (void)s;
-    return block->number < NUMBERS && disk.has[block->number] && block_id_equal(block, &ours);
+    return block->number < NUMBERS && disk.has[block->number] && block_id_equal(block, &ours) ? ENTRY_ALIGN : 0;
 }
 
 int retention_read_block(struct storage *s, const struct block_id *block)
@@ -88,7 +96,7 @@ int retention_store_block(struct storage *s, struct entry *e)
     struct block_id block;
     (void)s;
     assert_true(state_peek_block(entry_payload(e), entry_len(e), &block));
-    disk.has[block.number] = true;
+    disk.has[block.number] = !disk.stores_nothing;
     disk.stored++;
     disk.state.changes++;
     return 0;
@@ -100,10 +108,48 @@ bool peers_is_connected(const struct peers *p, uint64_t id)
     return true;
 }
 
-unsigned peers_announced_level(const struct peers *p, uint64_t id)
+bool core_is_replica(const struct core *core, uint64_t id)
+{
+    (void)core, (void)id;
+    return false;
+}
+
+void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE])
+{
+    (void)core, (void)id;
+    ret_name[0] = '\0';
+}
+
+struct link_quality peers_link_quality(const struct peers *p, uint64_t id)
 {
     (void)p, (void)id;
-    return 3;
+    return (struct link_quality){0};
+}
+
+bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t at_ms, struct msg_status_report *ret_report,
+                             uint64_t *ret_age_ms)
+{
+    (void)p, (void)at_ms;
+    *ret_report = (struct msg_status_report){.retained_from = payload_gaps_last(&peer[id].holdings.gaps) + 1};
+    if (!peer[id].is_old)
+        ret_report->payloads = peer[id].holdings;
+    *ret_age_ms = 0;
+    return true;
+}
+
+bool peers_serves_runs(const struct peers *p, uint64_t id)
+{
+    (void)p;
+    return !peer[id].is_old;
+}
+
+void peers_request_run(struct peers *p, uint64_t id, const struct run_request *request)
+{
+    (void)p;
+    sent.id = id;
+    sent.number = request->blocks.first;
+    sent.run = *request;
+    sent.wanted++;
 }
 
 void peers_request_block(struct peers *p, uint64_t id, const struct block_id *block)
@@ -139,7 +185,9 @@ static void tick(uint64_t later_ms)
 {
     now_ms += later_ms;
     retained_tick(&node.core, &node.backfill, now_ms);
-    fetch_tick(&node.core, &node.backfill, now_ms);
+    copies_count(&node.core, &node.backfill, now_ms);
+    fetch_tick(&node.core, &node.backfill, now_ms * 1000000);
+    serve_tick(&node.core, &node.backfill);
 }
 
 static void lose(uint64_t from, uint64_t to)
@@ -153,7 +201,7 @@ static void lose(uint64_t from, uint64_t to)
 
 static int answer(uint64_t from_id, uint64_t number, struct entry *e)
 {
-    int rc = fetch_on_payload(&node.core, &node.backfill, from_id, number, e);
+    int rc = fetch_on_payload(&node.core, &node.backfill, from_id, number, e, now_ms * 1000000);
     entry_unref(e);
     tick(0);
     return rc;
@@ -177,6 +225,8 @@ static int setup(void **state)
     node.core = (struct core){.raft_id = SELF, .state = state_new(4, 1 << 20), .config.retention_cap_bytes = LIMIT};
     memset(&disk, 0, sizeof disk);
     memset(&sent, 0, sizeof sent);
+    memset(peer, 0, sizeof peer);
+    peer[LEADER].holdings = peer[FOLLOWER].holdings = (struct payload_holdings){.state = HOLDINGS_KNOWN, .top = HEAD};
     disk.state = (struct retention_status){.cap_bytes = LIMIT, .step_bytes = STEP};
     for (uint64_t number = 1; number <= HEAD; number++) {
         apply(make_entry(number, 1, 1));
@@ -245,6 +295,7 @@ static void the_count_follows_the_head(void **state)
     tick(1);
     assert_int_equal(retained_count(&node.core, &node.backfill), 12);
     apply(make_adopt(state_head(node.core.state), make_block(20, 2)));
+    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct block_range){1, 20};
     tick(1);
     assert_int_equal(retained_count(&node.core, &node.backfill), 0);
     assert_int_equal(sent.wanted, 0);
@@ -282,58 +333,120 @@ static void a_full_block_index_caps_the_retention(void **state)
     assert_false(retained_index_is_capped(&node.core, &node.backfill));
 }
 
+/* Answers the requests as long as they come, and writes the numbers of the blocks to ret_order. Returns their count. */
+static unsigned deliver_all(uint64_t ret_order[NUMBERS])
+{
+    unsigned count = 0;
+    while (node.backfill.fetch.state == FETCH_RECEIVING) {
+        assert_true(count < NUMBERS);
+        ret_order[count++] = sent.number;
+        assert_int_equal(answer(sent.id, sent.number, make_entry(sent.number, 1, 1)), 0);
+    }
+    return count;
+}
+
 static void the_leader_is_asked_last_and_retries_back_off(void **state)
 {
     (void)state;
     enter_level_3();
     lose(1, 20);
-    assert_true(sent.id == FOLLOWER && sent.number == 20 && fetch_is_expected(&node.core, &node.backfill, 5));
-    assert_int_equal(answer(LEADER, 20, NULL), 0); /* it was not asked */
+    assert_true(sent.id == FOLLOWER && sent.number == 1 && fetch_is_expected(&node.core, &node.backfill, 5));
+    assert_int_equal(answer(LEADER, 1, NULL), 0); /* it was not asked */
     tick(1);
     assert_int_equal(sent.wanted, 1);
-    assert_int_equal(answer(FOLLOWER, 20, NULL), 0);
-    tick(1);
+    assert_int_equal(answer(FOLLOWER, 1, NULL), 0);
     assert_true(sent.id == LEADER && sent.wanted == 2);
-    tick(fetch_deadline_ms(&node.core, &node.backfill) - now_ms); /* no answer */
-    tick(1);
-    assert_false(fetch_is_expected(&node.core, &node.backfill, 5));
+    tick(fetch_deadline_ms(&node.backfill) - now_ms); /* no answer */
+    assert_true(sent.id == FOLLOWER && sent.wanted == 3);
     for (unsigned ms = 0; ms < 60000; ms++) {
         tick(1);
-        assert_int_equal(answer(sent.id, 20, NULL), 0);
+        assert_int_equal(answer(sent.id, 1, NULL), 0);
     }
     assert_in_range(sent.wanted, 10, 20);
 }
 
-static void the_leader_is_asked_for_one_payload_at_a_time_and_not_for_long(void **state)
+static void payloads_come_in_the_order_in_which_they_are_needed(void **state)
 {
+    static const uint64_t expected[] = {16, 17, 18, 19, 20, 11, 12, 13, 14, 15, 8, 9, 10};
+    uint64_t order[NUMBERS];
     (void)state;
+    node.rewind.prune.number = 7;
+    node.rewind.op_node_head = make_block(15, 1);
+    block_index_raise_marks(state_block_index(node.core.state), (struct safe_marks){.safe = 10});
     enter_level_3();
     lose(1, 20);
-    assert_int_equal(answer(FOLLOWER, 20, NULL), 0);
-    for (uint64_t number = 20; number > 16; number--) {
-        sent.wanted = 0;
-        tick(10);
-        assert_true(sent.id == LEADER && sent.number == number && sent.wanted == 1);
-        assert_int_equal(answer(LEADER, number, make_entry(number, 1, 1)), 0);
-    }
-    sent.wanted = 0;
-    tick(30000);
-    assert_true(sent.id == FOLLOWER && sent.wanted == FETCH_BLOCKS_MAX);
+    assert_int_equal(node.backfill.copies.result.awaited.count, 10);
+    assert_int_equal(deliver_all(order), sizeof expected / sizeof expected[0]);
+    assert_memory_equal(order, expected, sizeof expected);
+    assert_int_equal(retained_first(&node.core, &node.backfill), 8);
+    assert_int_equal(node.backfill.copies.result.awaited.count, 0);
+    assert_int_equal(fetch_deadline_ms(&node.backfill), UINT64_MAX);
 }
 
-static void backfill_stops_at_the_safe_block(void **state)
+static void a_payload_that_nobody_has_is_passed_over(void **state)
 {
+    uint64_t order[NUMBERS];
     (void)state;
-    node.rewind.prune.number = 3;
+    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct block_range){9, 9};
     enter_level_3();
     lose(1, 20);
-    for (unsigned round = 0; round < 3; round++, tick(10))
-        for (uint64_t number = retained_first(&node.core, &node.backfill) - 1, last = sent.number; number >= last;
-             number--)
-            assert_int_equal(answer(FOLLOWER, number, make_entry(number, 1, 1)), 0);
-    assert_int_equal(retained_first(&node.core, &node.backfill), 4);
-    assert_int_equal(sent.wanted, 17);
-    assert_int_equal(fetch_deadline_ms(&node.core, &node.backfill), UINT64_MAX);
+    assert_int_equal(deliver_all(order), 19);
+    assert_false(fetch_is_expected(&node.core, &node.backfill, 9));
+    assert_int_equal(node.backfill.copies.result.unavailable.first, 9);
+    peer[LEADER].holdings.gaps.of[0] = (struct block_range){0};
+    tick(1);
+    assert_true(sent.id == LEADER && deliver_all(order) == 1);
+    assert_int_equal(retained_count(&node.core, &node.backfill), HEAD);
+}
+
+static void a_member_of_0_6_0_is_asked_for_single_payloads(void **state)
+{
+    uint64_t order[NUMBERS];
+    (void)state;
+    peer[LEADER].is_old = peer[FOLLOWER].is_old = true;
+    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct block_range){1, 5};
+    enter_level_3();
+    lose(1, 20);
+    assert_int_equal(deliver_all(order), 15);
+    assert_true(order[0] == 6 && sent.wanted == 15 && sent.run.id == 0);
+}
+
+static void a_slow_disk_stops_the_acknowledgements(void **state)
+{
+    (void)state;
+    enter_level_3();
+    lose(1, 20);
+    disk.state.unwritten_bytes = UINT64_C(5) << 20;
+    assert_int_equal(answer(FOLLOWER, 1, make_entry(1, 1, 1)), 0);
+    assert_int_equal(sent.wanted, 1);
+    disk.state.unwritten_bytes = 0;
+    tick(1);
+    assert_true(sent.wanted == 2 && sent.run.blocks.first == 2 && sent.run.received_bytes == ENTRY_ALIGN);
+}
+
+static void a_disk_that_stores_nothing_causes_no_endless_fetch(void **state)
+{
+    uint64_t order[NUMBERS];
+    (void)state;
+    enter_level_3();
+    disk.stores_nothing = true;
+    lose(5, 5);
+    for (unsigned ms = 0; ms < 60000; ms += 10, tick(10))
+        (void)deliver_all(order);
+    assert_in_range(disk.stored, 10, 20);
+}
+
+static void at_the_cap_the_oldest_gap_counts_as_evicted(void **state)
+{
+    (void)state;
+    disk.state.file_bytes = LIMIT - STEP / 2;
+    memset(disk.has, 0, 10 * sizeof disk.has[0]);
+    enter_level_3();
+    tick(1);
+    assert_true(disk.rule.evicted_to == 9 && sent.wanted == 0 && node.backfill.copies.result.awaited.count == 0);
+    disk.state.file_bytes = 0;
+    tick(1);
+    assert_int_equal(sent.number, 1);
 }
 
 static void only_a_block_of_the_block_index_is_stored(void **state)
@@ -351,34 +464,80 @@ static void only_a_block_of_the_block_index_is_stored(void **state)
                 {20, make_entry(20, 1, 2), 0}, {20, make_adopt(&parent, make_block(20, 1)), 0},
                 {20, broken, OC_ECORRUPT}};
     enter_level_3();
-    lose(1, 20);
+    lose(20, 20);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        while (node.backfill.fetch.state != FETCH_REQUESTING)
+        while (node.backfill.fetch.state != FETCH_RECEIVING)
             tick(100);
         assert_int_equal(answer(sent.id, rows[i].number, rows[i].entry), rows[i].rc);
         assert_int_equal(disk.stored, 0);
     }
 }
 
-static void only_blocks_of_the_chain_are_served_and_few_at_a_time(void **state)
+static void finish_read(uint64_t number)
 {
-    const struct block_id head = make_block(HEAD, 1), old = make_block(15, 1);
-    struct retention_read read = {.block = old, .entry = make_entry(15, 1, 1)};
+    const struct retention_read read = {.block = make_block(number, 1), .entry = make_entry(number, 1, 1)};
+    serve_on_disk_read(&node.core, &node.backfill, &read);
+    entry_unref(read.entry);
+    tick(0);
+}
+
+static void request_run(uint64_t first, uint64_t received_blocks, uint64_t window_bytes)
+{
+    const struct run_request request = {.id = 7,
+                                        .blocks = {first, HEAD},
+                                        .received_bytes = received_blocks * ENTRY_ALIGN,
+                                        .window_bytes = window_bytes};
+    serve_on_run_request(&node.core, &node.backfill, FOLLOWER, &request);
+    tick(0);
+}
+
+static void a_run_is_served_in_order_and_within_the_window(void **state)
+{
     (void)state;
     enter_level_3();
-    serve_on_request(&node.core, &node.backfill, FOLLOWER, &head);
+    request_run(10, 0, UINT64_C(3) * ENTRY_ALIGN);
+    assert_int_equal(disk.reads, 3);
+    finish_read(11); /* a replay has read it */
+    assert_int_equal(sent.given, 0);
+    for (uint64_t number = 10; number <= 12; number++)
+        finish_read(number);
+    assert_true(sent.given == 3 && disk.reads == 3);
+    request_run(11, 1, UINT64_C(3) * ENTRY_ALIGN);
+    assert_int_equal(disk.reads, 4);
+    finish_read(13);
+    request_run(14, 4, 1); /* a payload that exceeds the window goes alone */
+    assert_int_equal(disk.reads, 5);
+    disk.has[15] = false;
+    request_run(14, 4, UINT64_MAX);
+    assert_int_equal(sent.denied, 0);
+    finish_read(14);
+    assert_true(sent.given == 5 && sent.denied == 1 && disk.reads == 5);
+}
+
+static void serving_leaves_room_for_the_reads_of_a_replay(void **state)
+{
+    (void)state;
+    enter_level_3();
+    disk.state.queued_reads = RETENTION_READS_MAX / 2 - 2;
+    request_run(1, 0, UINT64_MAX);
+    assert_int_equal(disk.reads, 2);
+}
+
+static void only_blocks_of_the_chain_are_served(void **state)
+{
+    const struct block_id head = make_block(HEAD, 1), old = make_block(15, 1);
+    (void)state;
+    enter_level_3();
+    serve_on_block_request(&node.core, &node.backfill, FOLLOWER, &head);
+    tick(0);
     assert_int_equal(sent.given, 1);
-    for (unsigned i = 0; i < 100; i++)
-        serve_on_request(&node.core, &node.backfill, FOLLOWER, &old);
-    assert_int_equal(disk.reads, FETCH_BLOCKS_MAX);
-    serve_on_disk_read(&node.core, &node.backfill, &read);
-    assert_int_equal(sent.given, 2);
+    for (unsigned i = 0; i < 100; i++, tick(0))
+        serve_on_block_request(&node.core, &node.backfill, FOLLOWER, &old);
+    assert_true(disk.reads == 1 && sent.denied == 99);
     apply(make_rewind(&head, make_block(12, 1), REWIND_L1_REORG));
-    serve_on_disk_read(&node.core, &node.backfill, &read);
-    serve_on_request(&node.core, &node.backfill, LEADER, &old);
-    assert_int_equal(sent.given, 2);
-    assert_int_equal(sent.denied, 100 - FETCH_BLOCKS_MAX + 2);
-    entry_unref(read.entry);
+    finish_read(15);
+    serve_on_block_request(&node.core, &node.backfill, LEADER, &old);
+    assert_true(sent.given == 1 && sent.denied == 101);
 }
 
 /* ---- snapshots ---- */
@@ -501,10 +660,16 @@ int main(void)
         TEST(a_reached_cap_is_an_alert_and_fetches_nothing),
         TEST(a_full_block_index_caps_the_retention),
         TEST(the_leader_is_asked_last_and_retries_back_off),
-        TEST(the_leader_is_asked_for_one_payload_at_a_time_and_not_for_long),
-        TEST(backfill_stops_at_the_safe_block),
+        TEST(payloads_come_in_the_order_in_which_they_are_needed),
+        TEST(a_payload_that_nobody_has_is_passed_over),
+        TEST(a_member_of_0_6_0_is_asked_for_single_payloads),
+        TEST(a_slow_disk_stops_the_acknowledgements),
+        TEST(a_disk_that_stores_nothing_causes_no_endless_fetch),
+        TEST(at_the_cap_the_oldest_gap_counts_as_evicted),
+        TEST(a_run_is_served_in_order_and_within_the_window),
+        TEST(serving_leaves_room_for_the_reads_of_a_replay),
         TEST(only_a_block_of_the_block_index_is_stored),
-        TEST(only_blocks_of_the_chain_are_served_and_few_at_a_time),
+        TEST(only_blocks_of_the_chain_are_served),
         TEST(from_level_3_on_a_snapshot_has_the_block_index_and_the_head),
         TEST(the_parts_of_a_snapshot_must_match),
         TEST(an_adoption_leaves_the_payloads_below_it),

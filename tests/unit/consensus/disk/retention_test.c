@@ -1,5 +1,6 @@
 /* The blocks that the storage retains. Entry N holds block N. A file has room for seven blocks. */
 #include "consensus/disk/identity_file.h"
+#include "consensus/disk/retention/eviction_note.h"
 #include "consensus/disk/retention/retained_index.h"
 #include "consensus/disk/retention/retained_record.h"
 #include "consensus/state/state_machine.h"
@@ -205,6 +206,53 @@ static void the_cap_evicts_the_oldest_but_not_the_window(void **state)
     assert_lacks(f, 2, 22);
 }
 
+static void an_eviction_is_noted_before_the_file_goes(void **state)
+{
+    struct fixture *f = fill(state);
+    const int dir_fd = open(f->dir, O_RDONLY | O_DIRECTORY);
+    uint64_t number;
+    set_policy(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
+    assert_true(eviction_note_read(dir_fd, &number) == 0 && number == 8);
+    restart(f);
+    assert_int_equal(retention_poll_status(f->storage).evicted_number, 8);
+    file_change(f, EVICTION_NOTE_FILE, 8, "x", 1);
+    assert_int_equal(eviction_note_read(dir_fd, &number), OC_ECORRUPT);
+    close(dir_fd);
+}
+
+static void one_damaged_block_spoils_no_other_of_the_same_read(void **state)
+{
+    struct fixture *f = fill(state);
+    file_change(f, SECOND_FILE, 2 * RECORD_BYTES + 5000, "payload", 7);
+    for (uint64_t i = 2; i <= 40; i++)
+        assert_int_equal(retention_read_block(f->storage, &(struct block_id[]){make_block(i, 1)}[0]), 0);
+    for (uint64_t i = 2; i <= 40; i++) {
+        struct retention_read read;
+        WAIT_FOR(retention_poll_read(f->storage, &read));
+        assert_int_equal(read.block.number, i);
+        assert_int_equal(read.entry == NULL, i == 11);
+        entry_unref(read.entry);
+    }
+    assert_int_equal(retention_poll_status(f->storage).damaged_total, 1);
+}
+
+static void fetched_blocks_fill_several_files_in_any_order(void **state)
+{
+    struct fixture *f = *state;
+    restart(f);
+    assert_int_equal(storage_enter_level(f->storage, 3), 0);
+    for (uint64_t i = 0; i < 39; i++) {
+        struct entry *e = make_entry(2 + i * 7 % 39, 1, TX_BYTES);
+        assert_int_equal(retention_store_block(f->storage, e), 0);
+        entry_unref(e);
+    }
+    WAIT_FOR(retention_poll_status(f->storage).unwritten_bytes == 0);
+    assert_int_equal(files_count(f, RETAINED_SUFFIX), 5);
+    assert_lacks(f, 0, 0);
+    restart(f);
+    assert_lacks(f, 0, 0);
+}
+
 static void files_above_the_head_are_deleted(void **state)
 {
     struct fixture *f = fill(state);
@@ -260,7 +308,7 @@ static void a_fetched_block_fills_the_gap_for_good(void **state)
     struct entry *e = make_entry(9, 1, TX_BYTES);
     assert_int_equal(retention_store_block(f->storage, e), 0);
     entry_unref(e);
-    WAIT_FOR(!retention_poll_status(f->storage).is_writing);
+    WAIT_FOR(retention_poll_status(f->storage).unwritten_bytes == 0);
     assert_lacks(f, 0, 0);
     restart(f); /* finds the damaged copy, too */
     assert_lacks(f, 0, 0);
@@ -529,6 +577,9 @@ int main(void)
         TEST(below_level_3_nothing_is_retained),
         TEST(safe_blocks_are_deleted_without_an_alert),
         TEST(the_cap_evicts_the_oldest_but_not_the_window),
+        TEST(an_eviction_is_noted_before_the_file_goes),
+        TEST(one_damaged_block_spoils_no_other_of_the_same_read),
+        TEST(fetched_blocks_fill_several_files_in_any_order),
         TEST(files_above_the_head_are_deleted),
         TEST(a_full_disk_evicts_payloads_and_loses_no_entry),
         TEST(the_cap_leaves_free_space),

@@ -1,4 +1,5 @@
 /* What an operator is told of a change of members: only the driver, the peers and the clock are made up. */
+#include "consensus/backfill/count_copies.h"
 #include "consensus/core/core.h"
 #include "consensus/entries/identity.h"
 #include "consensus/entries/level.h"
@@ -30,7 +31,8 @@ static struct {
     uint64_t term, late_ms;
     bool leads;
     uint64_t replica_id;
-    uint32_t silent; /* by place */
+    uint32_t silent;    /* by place */
+    uint64_t needed_id; /* The member whose payloads the others lack. */
     unsigned submitted, answers;
     struct msg_member_result answer;
 } f;
@@ -129,6 +131,14 @@ enum catch_up_state driver_catch_up_state(const struct driver *d, uint64_t now_m
 {
     (void)d, (void)now_ms, (void)id;
     return CATCH_UP_FINISHED;
+}
+
+int copies_check_departure(const struct core *core, const struct backfill *backfill, uint64_t id, bool is_demotion,
+                           char ret_text[TEXT_SIZE])
+{
+    (void)core, (void)backfill, (void)is_demotion;
+    ret_text[0] = '\0';
+    return id == f.needed_id ? OC_ERANGE : 0;
 }
 
 uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
@@ -279,9 +289,21 @@ static void a_replacement_needs_a_quorum_without_the_replaced_voter(void **state
     assert_int_equal(f.submitted, 1);
 }
 
+static void a_removal_waits_for_a_short_fetch(void **state)
+{
+    (void)state;
+    f.needed_id = 2;
+    ask(MEMBER_REMOVE, "b", false);
+    assert_int_equal(f.submitted, 0);
+    f.needed_id = 0;
+    member_changes_tick(&f.node.core, &f.node.member_changes, clock_mono_ns());
+    assert_int_equal(f.submitted, 1);
+}
+
 static void a_forced_change_skips_the_quorum_check(void **state)
 {
     (void)state;
+    f.needed_id = 2;
     f.silent = 1 << 2;
     ask(MEMBER_REMOVE, "b", true);
     assert_int_equal(f.submitted, 1);
@@ -401,6 +423,7 @@ int main(void)
         T(a_change_succeeds_when_it_is_committed),
         T(a_lost_change_is_no_success),
         T(a_majority_stays_alive),
+        T(a_removal_waits_for_a_short_fetch),
         T(a_forced_change_skips_the_quorum_check),
         T(a_replacement_needs_a_quorum_without_the_replaced_voter),
         T(the_leader_leaves_after_its_block),

@@ -322,10 +322,11 @@ static void a_status_report_carries_every_fact(void **state)
     assert_memory_equal(&got.report.facts, &sent.report.facts, sizeof sent.report.facts);
 }
 
+#define AFTER_OUTLOOK_BYTES (sizeof(struct outside_report) + sizeof(struct payload_holdings))
 /* What a status report has beyond those of release 0.3.0. */
 #define AFTER_SHADOW_BYTES                                                                                             \
     (sizeof(uint64_t) + sizeof(struct hole_report) + sizeof(struct split_brain_report) +                               \
-     sizeof(struct replication_report) + sizeof(struct outlook_report) + sizeof(struct outside_report))
+     sizeof(struct replication_report) + sizeof(struct outlook_report) + AFTER_OUTLOOK_BYTES)
 #define AFTER_ATTEMPT_BYTES (sizeof(struct incident_report) + sizeof(struct shadow_report) + AFTER_SHADOW_BYTES)
 #define AFTER_ENDPOINT_BYTES (sizeof(struct branch_report) + sizeof(struct attempt_report) + AFTER_ATTEMPT_BYTES)
 
@@ -418,7 +419,7 @@ static void a_status_report_carries_the_split_brain_report(void **state)
     struct frame_report sent = {.valid = true, .report.split_brain = {VETO_OTHER_CLUSTER, {7, 8, 1, "b"}}}, got;
     (void)state;
     frame_put_report(&out, &sent);
-    out.payload_len -= sizeof sent.report.replication + sizeof sent.report.outlook + sizeof sent.report.outside;
+    out.payload_len -= sizeof sent.report.replication + sizeof sent.report.outlook + AFTER_OUTLOOK_BYTES;
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.split_brain, &sent.report.split_brain, sizeof sent.report.split_brain);
     assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.split_brain, &got), 0);
@@ -435,7 +436,7 @@ static void a_status_report_carries_the_replication_report(void **state)
     (void)state;
     sent.report.replication.members[CLUSTER_SERVERS_MAX - 1] = (struct member_replication){9, 34000, {150, 120}};
     frame_put_report(&out, &sent);
-    out.payload_len -= sizeof sent.report.outlook + sizeof sent.report.outside;
+    out.payload_len -= sizeof sent.report.outlook + AFTER_OUTLOOK_BYTES;
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.replication, &sent.report.replication, sizeof sent.report.replication);
     assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.replication, &got), 0);
@@ -450,8 +451,22 @@ static void a_status_report_carries_the_outside_head(void **state)
     frame_put_report(&out, &sent);
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.outside, &sent.report.outside, sizeof sent.report.outside);
-    assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof sent.report.outside, &got), 0);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - AFTER_OUTLOOK_BYTES, &got), 0);
     assert_false(outside_head_exists(&got.report.outside.head));
+}
+
+static void a_status_report_carries_the_holdings(void **state)
+{
+    struct frame_out out = {.payload_len = 0};
+    struct frame_report sent = {.valid = true,
+                                .report.payloads = {HOLDINGS_KNOWN, 90, 5, 4, {{{1, 8}, [15] = {70, 71}}}}},
+                        got;
+    (void)state;
+    frame_put_report(&out, &sent);
+    assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
+    assert_memory_equal(&got.report.payloads, &sent.report.payloads, sizeof sent.report.payloads);
+    assert_int_equal(frame_get_report(out.small, out.payload_len - AFTER_OUTLOOK_BYTES, &got), 0);
+    assert_int_equal(got.report.payloads.state, HOLDINGS_UNREPORTED);
 }
 
 static void a_status_report_carries_the_outlook(void **state)
@@ -463,7 +478,7 @@ static void a_status_report_carries_the_outlook(void **state)
     *outlook = (struct outlook_report){
         .clients = {{1, {2}, {{"jovian", 3}}}, {4, 1, {"karst", 5}, 6}, {7, {8}}, 13, 14, 9}, {10, 11}, 12, -32601};
     frame_put_report(&out, &sent);
-    out.payload_len -= sizeof sent.report.outside;
+    out.payload_len -= AFTER_OUTLOOK_BYTES;
     assert_int_equal(frame_get_report(out.small, out.payload_len, &got), 0);
     assert_memory_equal(&got.report.outlook, outlook, sizeof *outlook);
     assert_int_equal(frame_get_report(out.small, out.payload_len - sizeof *outlook, &got), 0);
@@ -516,6 +531,7 @@ int main(void)
         cmocka_unit_test(a_status_report_carries_the_replication_report),
         cmocka_unit_test(a_status_report_carries_the_outlook),
         cmocka_unit_test(a_status_report_carries_the_outside_head),
+        cmocka_unit_test(a_status_report_carries_the_holdings),
         cmocka_unit_test(a_report_of_the_previous_version_has_no_priority),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -62,6 +62,14 @@ static void on_block_requested(void *ctx, uint64_t from, const struct block_id *
     s->block = *block;
 }
 
+static void on_run_requested(void *ctx, uint64_t from, const struct run_request *request)
+{
+    struct side *s = ctx;
+    s->block_requests++;
+    s->from = from;
+    s->run = *request;
+}
+
 static int on_block(void *ctx, uint64_t from, uint64_t number, struct entry *e)
 {
     struct side *s = ctx;
@@ -90,6 +98,7 @@ void side_open(struct side *s, const char *name, uint8_t storage, uint8_t cluste
                                         .gone = on_gone,
                                         .progress = on_progress,
                                         .block_requested = on_block_requested,
+                                        .run_requested = on_run_requested,
                                         .block_received = on_block,
                                         .call = on_call};
     char text[64];

@@ -21,6 +21,7 @@ struct side {
     unsigned block_requests, blocks, calls;
     struct block_id block; /* of the last of those */
     size_t block_bytes;
+    struct run_request run;
     uint64_t from;
     struct wire_msg last; /* entry or snapshot taken over */
 };

@@ -51,6 +51,30 @@ static void a_member_of_level_2_is_not_asked(void **state)
     assert_int_equal(b.block_requests, 0);
 }
 
+static const struct run_request RUN = {.id = 5, .blocks = {77, 99}, .received_bytes = 8192, .window_bytes = 65536};
+
+static void a_run_is_asked_for(void **state)
+{
+    (void)state;
+    side_features = FEATURE_RUNS;
+    connect_at(4);
+    side_features = 0;
+    peers_request_run(a.peers, b.self.raft_id, &RUN);
+    assert_true(run_until(&b.block_requests, 1, WAIT_MS));
+    assert_memory_equal(&b.run, &RUN, sizeof RUN);
+}
+
+static void a_member_of_0_6_0_is_asked_for_no_run(void **state)
+{
+    (void)state;
+    connect_at(7);
+    assert_false(peers_serves_runs(a.peers, b.self.raft_id));
+    peers_request_run(a.peers, b.self.raft_id, &RUN);
+    peers_send(a.peers, b.self.raft_id, &(struct wire_msg){.kind = WIRE_APPEND, .term = 1}); /* comes behind it */
+    assert_true(run_until(&b.received[WIRE_APPEND], 1, WAIT_MS));
+    assert_int_equal(b.block_requests, 0);
+}
+
 static void a_bad_header_is_refused_before_it_takes_memory(void **state)
 {
     static const struct {
@@ -89,6 +113,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_block_is_asked_for_and_comes, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_of_level_2_is_not_asked, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_run_is_asked_for, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_member_of_0_6_0_is_asked_for_no_run, rig_setup, rig_teardown),
         cmocka_unit_test(a_bad_header_is_refused_before_it_takes_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

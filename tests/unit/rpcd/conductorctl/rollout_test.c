@@ -10,7 +10,8 @@
 
 /* One letter per pod, in upper case if the pod has the update: Down, unreachable (X), Voting, Unhealthy, Idle or Ready.
  * Marks after a letter: * sequencing, - terminating, ! Kubernetes has not noticed the state, + changed a moment ago,
- * > changed after the updated pods were created, < from a chart without a guard, ~ a non-voter, _ its log lags. */
+ * > changed after the updated pods were created, < from a chart without a guard, ~ a non-voter, _ its log lags,
+ * ^ it fetches payloads. */
 static struct rollout parse(const char *text)
 {
     static const char letters[] = "dxvuir";
@@ -31,6 +32,7 @@ static struct rollout parse(const char *text)
         pod->predates_guard |= *text == '<';
         pod->is_non_voter |= *text == '~';
         pod->log_lags |= *text == '_';
+        pod->fetches_payloads |= *text == '^';
         pod->is_terminating |= *text == '-';
         pod->has_ready_condition ^= *text == '!';
         pod->changed_s = *text == '+' ? NOW_S : *text == '>' ? 600 : pod->changed_s;
@@ -85,6 +87,10 @@ static void test_decisions(void **state)
         {"v v_ R", true, 1, "new", "the quorum needs the pod that cannot sequence"},
         {"r I_ r", true, NONE, "unchanged", "a drained pod whose log lags does not count"},
         {"r v_ D", true, NONE, "old", "a pod whose log lags is not down, and the quorum needs it"},
+        {"r r R^", true, NONE, "unchanged", "the others have payloads that the new pod lacks"},
+        {"i i I^", true, NONE, "unchanged", "also while the chain is paused"},
+        {"r i^ R", true, 1, "new", "the pod that fetches has nothing to lose"},
+        {"r d R^", true, 1, "new", "nor has one that is down"},
         {"x x x", true, NONE, "unchanged", "the guard is cut off"},
     };
     (void)state;

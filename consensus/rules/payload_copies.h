@@ -1,0 +1,56 @@
+/* Counts the copies of the payloads of unsafe blocks, and chooses from whom a missing one is fetched.
+ *
+ * Raft puts each block on a quorum once. It does not keep it there, because a member that installs a snapshot lacks the
+ * older payloads, and votes long before it has fetched them. Replacing the members one by one could thus lose every
+ * copy. The rule is therefore: no planned step may leave an unsafe payload with fewer than a quorum of voters, if
+ * waiting would prevent that.
+ *
+ * Waiting helps only if a reachable member has the payload, and a reachable voter lacks it and has room for it. So a
+ * dead voter, an adopted block, an evicted payload and a lost one hold nothing up. A block above a member's consensus
+ * head counts as held by that member, because the Raft log delivers it, and the log lag has its own checks.
+ */
+#ifndef OC_CONSENSUS_RULES_PAYLOAD_COPIES_H
+#define OC_CONSENSUS_RULES_PAYLOAD_COPIES_H
+
+#include "shared/proto/payload_report.h"
+
+#include <stdbool.h>
+
+struct payload_holder {
+    uint64_t id; /* The member's Raft ID. */
+    bool is_self, is_voter, is_replica;
+    struct payload_holdings holdings;
+};
+
+struct payload_holders {
+    unsigned voters; /* All configured voters, reachable or not. */
+    unsigned count;  /* The reachable members, including this one. */
+    struct payload_holder of[CLUSTER_SERVERS_MAX];
+    uint64_t unsafe_from; /* The oldest block of the block index that is above the safe mark. */
+    /* The oldest block of the block index. It has no payload if the cluster has adopted it. */
+    uint64_t indexed_from;
+};
+
+/* Records a missing payload above all recorded ones. */
+void payload_gaps_append(struct payload_gaps *gaps, struct block_range blocks);
+/* Returns the highest block in a gap, or 0 if there is none. */
+uint64_t payload_gaps_last(const struct payload_gaps *gaps);
+
+struct payload_copies payload_copies_count(const struct payload_holders *holders);
+/* Returns the payloads that must be fetched before the member `id` is removed, or demoted if is_demotion is set.
+ * *ret_fetcher_id receives a voter that lacks the first of them. */
+struct block_tally payload_copies_find_needed(const struct payload_holders *holders, uint64_t id, bool is_demotion,
+                                              uint64_t *ret_fetcher_id);
+/* Returns the block up to which this member lacks the unsafe payloads because other members have evicted them, or 0. */
+uint64_t payload_copies_find_evicted(const struct payload_holders *holders);
+
+struct fetch_plan {
+    uint64_t member_id; /* 0 if no source has a payload that this member wants. */
+    struct block_range blocks;
+};
+/* Returns the lowest run of blocks, from `from` on, that `own` wants and that one of the members in `source_ids` has.
+ * The earlier of two sources is preferred. */
+struct fetch_plan payload_copies_plan_fetch(const struct payload_holders *holders, const struct payload_holdings *own,
+                                            const uint64_t *source_ids, unsigned source_count, uint64_t from);
+
+#endif
