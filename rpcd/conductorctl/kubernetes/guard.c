@@ -199,6 +199,13 @@ static int prepare_once(struct guard *g, const struct rollout_observation *o, in
                  o->rollout.replicas, g->next_replicas);
         return -EBUSY;
     }
+    if (rollout_scaling_loses_payloads(&o->rollout, g->next_replicas)) {
+        snprintf(g->client.error, sizeof g->client.error,
+                 "scaling down could lose unsafe blocks, because a pod that stays is still fetching their payloads: "
+                 "keep replicas at %u until conductorctl wait-ready succeeds on the first %u pods",
+                 o->rollout.replicas, g->next_replicas);
+        return -EBUSY;
+    }
     const bool needs_lock = rollout_needs_lock(&o->rollout, g->next_replicas);
     const struct rollout_plan plan = {.is_held = needs_lock || rollout_decide(&o->rollout, now_s).is_held};
     report(g, &o->rollout, &plan);

@@ -199,6 +199,14 @@ bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replica
     return running > r->replicas / 2 && remaining <= r->replicas / 2;
 }
 
+bool rollout_scaling_loses_payloads(const struct rollout *r, unsigned next_replicas)
+{
+    for (unsigned i = 0; i < next_replicas && next_replicas < r->replicas; i++)
+        if (r->pods[i].fetches_payloads)
+            return true;
+    return false;
+}
+
 bool rollout_needs_lock(const struct rollout *r, unsigned next_replicas)
 {
     return next_replicas < r->replicas || rollout_is_unfinished(r);

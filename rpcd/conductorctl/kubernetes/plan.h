@@ -88,6 +88,8 @@ struct rollout_plan rollout_decide(const struct rollout *r, int64_t now_s);
 /* Returns whether scaling down to `next_replicas` pods would lose a quorum that exists now. Kubernetes stops the
  * surplus pods immediately, but they remain Raft voters until a quorum of the old cluster size has removed them. */
 bool rollout_scaling_loses_quorum(const struct rollout *r, unsigned next_replicas);
+/* Returns whether it would stop pods while one that stays has yet to fetch payloads. */
+bool rollout_scaling_loses_payloads(const struct rollout *r, unsigned next_replicas);
 /* Returns whether the rolling update must be held back before Helm applies a change with `next_replicas` pods. It must
  * if the change scales down, or if an earlier update is unfinished. In both cases, Kubernetes could stop two pods
  * before the rollout guard reacts. */

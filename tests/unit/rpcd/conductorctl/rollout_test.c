@@ -115,6 +115,9 @@ static void test_lock_and_scale_down(void **state)
     r = parse("D R R R R");
     assert_true(rollout_scaling_loses_quorum(&r, 3));
     assert_false(rollout_scaling_loses_quorum(&r, 5));
+    r = parse("R R R R^ R");
+    assert_false(rollout_scaling_loses_payloads(&r, 3) || rollout_scaling_loses_payloads(&r, 5));
+    assert_true(rollout_scaling_loses_payloads(&r, 4));
     r = parse("D D D D D");
     assert_false(rollout_scaling_loses_quorum(&r, 3));
     r = parse("R R R R R");
