@@ -56,7 +56,8 @@ void copies_count(const struct core *core, struct backfill *backfill, uint64_t n
     collect(core, &c->own, 0, now_ms, &c->holders);
     c->result = payload_copies_count(&c->holders);
     if (c->own.state == HOLDINGS_KNOWN)
-        retained_note_evicted(&backfill->retained, payload_copies_find_evicted(&c->holders));
+        retained_note_evicted(&backfill->retained,
+                              payload_copies_find_evicted(&c->holders, !retained_has_room(&backfill->retained)));
 }
 
 void copies_tick(const struct core *core, struct backfill *backfill, uint64_t now_ms)

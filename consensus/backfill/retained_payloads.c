@@ -168,17 +168,16 @@ uint64_t retained_first_to_report(const struct core *core, const struct backfill
     return max_u64(retained_first(core, backfill), 1);
 }
 
-/* Whether a whole file, the unit of eviction, still fits under the retention cap. */
-static bool has_room(const struct retention_status *disk)
+bool retained_has_room(const struct retained_range *range)
 {
-    return disk->file_bytes - disk->quarantine_bytes + disk->step_bytes < disk->cap_bytes;
+    return range->disk.file_bytes - range->disk.quarantine_bytes + range->disk.step_bytes < range->disk.cap_bytes;
 }
 
 /* An evicted payload is fetched again only if there is room. Otherwise it would be fetched and evicted forever. Newer
  * payloads are fetched even at the cap, and displace older ones. */
 static uint64_t find_wanted_from(const struct retained_range *range)
 {
-    if (has_room(&range->disk))
+    if (retained_has_room(range))
         return range->policy.from;
     return max_u64(range->policy.from, min_u64(range->evicted_to + 1, range->policy.window_from));
 }
@@ -263,13 +262,13 @@ static void follow_head(struct retained_range *range, const struct block_index *
     range->is_scanning = true;
 }
 
-/* A gap below all retained payloads is not worth fetching at the cap, because it would be evicted first. This also
- * recognizes what a release without the file `evicted` has evicted. */
+/* Near the cap, a gap below all retained payloads is not worth fetching, because it would be evicted first. */
 static void give_up_oldest_gap(struct retained_range *range)
 {
+    const struct retention_status *disk = &range->disk;
     const struct block_range *oldest = &range->gaps.of[0];
-    const bool has_files = range->disk.file_bytes > range->disk.quarantine_bytes;
-    if (!range->disk.is_loading && !has_room(&range->disk) && (has_files || range->disk.cap_bytes == 0) &&
+    const uint64_t margin_bytes = min_u64(disk->step_bytes, disk->cap_bytes / 2);
+    if (!disk->is_loading && disk->file_bytes - disk->quarantine_bytes + margin_bytes >= disk->cap_bytes &&
         oldest->first == 1)
         retained_note_evicted(range, min_u64(oldest->last, saturating_sub(range->policy.window_from, 1)));
 }

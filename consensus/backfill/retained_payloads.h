@@ -49,6 +49,8 @@ void retained_reset(struct retained_range *range);
 void retained_note_missing(struct retained_range *range, uint64_t number);
 /* Notes that the missing payloads up to block `number` are explained by a retention cap. */
 void retained_note_evicted(struct retained_range *range, uint64_t number);
+/* Whether a whole file, the unit of eviction, still fits under the retention cap. */
+bool retained_has_room(const struct retained_range *range);
 /* Whether the gaps are up to date, and no payload is about to be found or written. */
 bool retained_is_settled(const struct retained_range *range);
 

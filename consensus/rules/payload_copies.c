@@ -68,14 +68,32 @@ struct run {
     bool is_excused;     /* If nobody has them, that is no loss. */
 };
 
+/* Returns the block up to which at least half of the reachable voters have evicted the payloads. One member with a
+ * small cap must not hide that the others have lost them. */
+static uint64_t find_commonly_evicted(const struct payload_holders *holders)
+{
+    uint64_t best = 0;
+    for (const struct payload_holder *m = holders->of; m < holders->of + holders->count; m++) {
+        unsigned voters = 0, evicting = 0;
+        for (const struct payload_holder *other = holders->of; other < holders->of + holders->count; other++) {
+            if (other->is_voter)
+                voters++;
+            if (other->is_voter && other->holdings.evicted_to >= m->holdings.evicted_to)
+                evicting++;
+        }
+        if (evicting > 0 && 2 * evicting >= voters)
+            best = max_u64(best, m->holdings.evicted_to);
+    }
+    return best;
+}
+
 /* Advances to the next run of unsafe blocks, and returns false if there is none. Begin with a run of zeros. */
 static bool next_run(const struct payload_holders *holders, struct run *run)
 {
-    uint64_t top = 0, excused_to = holders->indexed_from;
-    for (const struct payload_holder *m = holders->of; m < holders->of + holders->count; m++) {
+    const uint64_t excused_to = max_u64(holders->indexed_from, find_commonly_evicted(holders));
+    uint64_t top = 0;
+    for (const struct payload_holder *m = holders->of; m < holders->of + holders->count; m++)
         top = max_u64(top, m->holdings.top);
-        excused_to = max_u64(excused_to, m->holdings.evicted_to);
-    }
     if (run->blocks.last >= top || holders->unsafe_from > top)
         return false;
     const uint64_t first = max_u64(run->blocks.last + 1, holders->unsafe_from);
@@ -203,10 +221,10 @@ struct block_tally payload_copies_find_needed(const struct payload_holders *hold
     return needed;
 }
 
-uint64_t payload_copies_find_evicted(const struct payload_holders *holders)
+uint64_t payload_copies_find_evicted(const struct payload_holders *holders, bool is_at_cap)
 {
     uint64_t evicted_to = 0;
-    for (struct run run = {0}; next_run(holders, &run) && run.is_excused && !run.may_be_offered;)
+    for (struct run run = {0}; next_run(holders, &run) && (run.is_excused || is_at_cap) && !run.may_be_offered;)
         evicted_to = run.blocks.last;
     return evicted_to > holders->indexed_from ? evicted_to : 0;
 }

@@ -41,8 +41,9 @@ struct payload_copies payload_copies_count(const struct payload_holders *holders
  * *ret_fetcher_id receives a voter that lacks the first of them. */
 struct block_tally payload_copies_find_needed(const struct payload_holders *holders, uint64_t id, bool is_demotion,
                                               uint64_t *ret_fetcher_id);
-/* Returns the block up to which this member lacks the unsafe payloads because other members have evicted them, or 0. */
-uint64_t payload_copies_find_evicted(const struct payload_holders *holders);
+/* Returns the block up to which no member has the unsafe payloads because of retention caps, or 0. Those are the other
+ * voters' caps, or this member's own if it has reached it: 0.6.0 has kept no record of what it evicted. */
+uint64_t payload_copies_find_evicted(const struct payload_holders *holders, bool is_at_cap);
 
 struct fetch_plan {
     uint64_t member_id; /* 0 if no source has a payload that this member wants. */

@@ -436,6 +436,16 @@ static void a_disk_that_stores_nothing_causes_no_endless_fetch(void **state)
     assert_in_range(disk.stored, 10, 20);
 }
 
+static void a_cap_below_one_file_still_admits_payloads(void **state)
+{
+    (void)state;
+    disk.state.cap_bytes = STEP / 2;
+    disk.state.file_bytes = 1;
+    enter_level_3();
+    lose(1, 9);
+    assert_true(sent.number == 1 && disk.rule.evicted_to == 0);
+}
+
 static void at_the_cap_the_oldest_gap_counts_as_evicted(void **state)
 {
     (void)state;
@@ -665,6 +675,7 @@ int main(void)
         TEST(a_member_of_0_6_0_is_asked_for_single_payloads),
         TEST(a_slow_disk_stops_the_acknowledgements),
         TEST(a_disk_that_stores_nothing_causes_no_endless_fetch),
+        TEST(a_cap_below_one_file_still_admits_payloads),
         TEST(at_the_cap_the_oldest_gap_counts_as_evicted),
         TEST(a_run_is_served_in_order_and_within_the_window),
         TEST(serving_leaves_room_for_the_reads_of_a_replay),

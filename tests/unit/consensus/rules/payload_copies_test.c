@@ -118,13 +118,25 @@ static void evicted_payloads_are_no_loss_and_a_new_member_learns_that(void **sta
         of(id)->evicted_to = 10 + 10 * id;
         of(id)->wanted_from = of(id)->evicted_to + 1;
     }
-    assert_int_equal(payload_copies_find_evicted(&all), 30);
+    assert_int_equal(payload_copies_find_evicted(&all, false), 30);
     assert_tally(payload_copies_count(&all).awaited, 60, 31, 90);
     of(1)->gaps.of[0].last = 30;
     assert_nothing_waits();
     assert_int_equal(payload_copies_count(&all).scarce.count, 0);
     of(1)->gaps.of[0].last = 0;
-    assert_int_equal(payload_copies_find_evicted(&all), 0);
+    assert_int_equal(payload_copies_find_evicted(&all, false), 0);
+}
+
+static void one_small_cap_hides_no_loss(void **state)
+{
+    (void)state;
+    for (uint64_t id = 1; id <= 3; id++)
+        lack(id, 1, 60);
+    of(3)->evicted_to = 60;
+    of(3)->wanted_from = 61;
+    assert_tally(payload_copies_count(&all).unavailable, 50, 11, 60);
+    assert_int_equal(payload_copies_find_evicted(&all, false), 0);
+    assert_int_equal(payload_copies_find_evicted(&all, true), 60);
 }
 
 static void nothing_waits_for_a_voter_without_room(void **state)
@@ -142,7 +154,7 @@ static void an_adopted_first_block_is_no_loss(void **state)
     for (uint64_t id = 1; id <= 3; id++)
         lack(id, 1, 20);
     assert_int_equal(payload_copies_count(&all).scarce.count, 0);
-    assert_int_equal(payload_copies_find_evicted(&all), 0);
+    assert_int_equal(payload_copies_find_evicted(&all, false), 0);
 }
 
 static void a_dead_voter_has_no_copy_and_can_be_removed(void **state)
@@ -240,6 +252,7 @@ int main(void)
         TEST(two_new_voters_make_payloads_scarce),
         TEST(a_lost_payload_is_reported_and_holds_nothing_up),
         TEST(evicted_payloads_are_no_loss_and_a_new_member_learns_that),
+        TEST(one_small_cap_hides_no_loss),
         TEST(nothing_waits_for_a_voter_without_room),
         TEST(an_adopted_first_block_is_no_loss),
         TEST(a_dead_voter_has_no_copy_and_can_be_removed),
