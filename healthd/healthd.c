@@ -14,6 +14,7 @@
 struct healthd {
     struct healthd_output output;
     struct monitor *monitor;
+    uint64_t command_status_ns; /* The next status that a command reports was requested no earlier than this. */
     struct commands *commands;
     struct l1_watch *l1; /* NULL without --l1.rpc. */
     struct engine_probe engine;
@@ -92,7 +93,9 @@ static void on_result(void *ctx, uint64_t request_id, const struct msg_node_resu
 static void on_status(void *ctx, const struct node_status *status)
 {
     struct healthd *d = ctx;
-    monitor_note_status(d->monitor, status, clock_mono_ns());
+    const uint64_t now_ns = clock_mono_ns();
+    monitor_note_status(d->monitor, status, d->command_status_ns, now_ns);
+    d->command_status_ns = now_ns;
     commands_note_rewinds(d->commands, monitor_page(d->monitor)->last.rewind_count);
 }
 
@@ -159,6 +162,8 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
         monitor_note_invalid(d->monitor, &(struct block_id){0});
         commands_cancel_posts(d->commands, now_ns);
     } else {
+        if (commands_is_idle(d->commands))
+            d->command_status_ns = now_ns;
         commands_submit(d->commands, request_id, cmd, fd, now_ns);
     }
 }

@@ -139,8 +139,8 @@ void client_watch_note_silence(struct client_watch *w, const struct unanswered_c
 
 bool client_watch_is_slow(const struct client_watch *w, const struct client_report *r)
 {
-    return client_has(r->kind, QUIRK_SLOW_STATUS) ||
-           (!client_has(r->kind, QUIRK_QUICK_STATUS) && w->status_ms > CLIENT_SLOW_STATUS_MS);
+    const uint64_t took_ms = client_has(r->kind, QUIRK_QUICK_STATUS) ? w->status_extra_ms : w->status_ms;
+    return client_has(r->kind, QUIRK_SLOW_STATUS) || took_ms > CLIENT_SLOW_STATUS_MS;
 }
 
 uint64_t client_watch_timeout_ms(const struct client_watch *w, const struct client_report *r, uint64_t usual_ms)

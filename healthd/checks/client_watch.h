@@ -10,8 +10,8 @@
 #define CLIENT_BLANK_MS 1000
 /* If op-node has responded for this long without ever reporting a head, that is the fault CLIENT_FAULT_NO_HEAD. */
 #define CLIENT_NO_HEAD_MS 5000
-/* If optimism_syncStatus takes longer than this, the consensus client is assumed to query L1 for each such call, unless
- * it is known to answer from memory. */
+/* If optimism_syncStatus takes longer than this, the consensus client is assumed to query L1 for each such call. For a
+ * client that is known to answer from memory, only the time beyond that of its other calls counts. */
 #define CLIENT_SLOW_STATUS_MS 100
 
 struct client_watch {
@@ -20,7 +20,9 @@ struct client_watch {
     /* el_number is the execution client's head. el_lacks_ns is the time since which that head has not moved although
      * the execution client lacks blocks that no replay can supply. It is 0 if there is no such gap. */
     uint64_t el_number, el_lacks_ns;
-    uint64_t status_ms;  /* The duration of the last optimism_syncStatus call. */
+    uint64_t status_ms; /* The duration of the last optimism_syncStatus call. */
+    /* By how much that call has last outlasted the other calls of its round. A hang would have delayed those too. */
+    uint64_t status_extra_ms;
     uint64_t contact_ns; /* The time of op-node's last response, or the end of the last unanswered full check. */
 };
 
@@ -45,7 +47,7 @@ void client_watch_note_status(struct client_watch *w, const struct node_status *
                               struct client_report *r);
 /* Updates r->needs_from, the first block that must be replayed to op-node, and the faults that missing blocks cause.
  * Call this after each full check. el_number is the execution client's head, or UINT64_MAX if unknown. el_lacks is true
- * if check_lost_blocks has confirmed that the execution client has lost blocks. */
+ * if lost_blocks_judge has confirmed that the execution client has lost blocks. */
 void client_watch_note_el(struct client_watch *w, uint64_t el_number, bool el_lacks, uint64_t now_ns,
                           struct client_report *r);
 void client_watch_note_result(const struct msg_node_result *result, struct client_report *r);

@@ -17,9 +17,9 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         w->answer_ns = w->since_ns;
 }
 
-uint64_t el_watch_tick(struct el_watch *w, bool is_on, uint64_t now_ns)
+uint64_t el_watch_tick(struct el_watch *w, enum el_watch_mode mode, uint64_t now_ns)
 {
-    if (!is_on) {
+    if (mode == EL_WATCH_OFF) {
         rpc_cancel(w->call);
         *w = (struct el_watch){.outbound = w->outbound, .config = w->config};
         return UINT64_MAX;
@@ -28,7 +28,9 @@ uint64_t el_watch_tick(struct el_watch *w, bool is_on, uint64_t now_ns)
         w->since_ns = now_ns;
     if (w->call == NULL && now_ns >= w->asked_ns + INTERVAL_NS) {
         w->asked_ns = now_ns;
-        w->call = rpc_start(w->outbound, w->config->execution_rpc, "eth_blockNumber", "[]", TIMEOUT_MS, on_answer, w);
+        const char *method = mode == EL_WATCH_BLOCK ? "eth_getBlockByNumber" : "eth_blockNumber";
+        const char *params = mode == EL_WATCH_BLOCK ? "[\"latest\",false]" : "[]";
+        w->call = rpc_start(w->outbound, w->config->execution_rpc, method, params, TIMEOUT_MS, on_answer, w);
     }
     return w->call == NULL ? w->asked_ns + INTERVAL_NS : UINT64_MAX;
 }

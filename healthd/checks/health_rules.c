@@ -130,38 +130,6 @@ static void check_builder(const struct config_healthd *config, const struct chec
     snprintf(v->text, sizeof v->text, "%s", health_reason_text(reason));
 }
 
-bool check_lost_blocks(struct check_el_head *head, uint64_t node_number, uint64_t el_number, uint64_t now_ns)
-{
-    if (node_number != head->node_number || el_number != head->last_number)
-        head->unchanged_since_ns = now_ns;
-    bool is_lower = el_number < head->number && el_number < node_number;
-    /* The execution client is normally one block behind op-node while it imports that block. But it also stays one
-     * block behind if it has imported the block and then lost it in a crash. A lag of one block is therefore tolerated
-     * only until both heads have stood still for LIMIT_IMPORT_MS. */
-    const bool have_heads_stopped = now_ns >= head->unchanged_since_ns + LIMIT_IMPORT_MS * MS_NS;
-    const uint64_t slack = head->is_exact || have_heads_stopped ? 0 : 1;
-    bool is_behind = el_number != UINT64_MAX && el_number + slack < node_number;
-    bool stays_behind = is_behind && head->is_behind && el_number + slack < head->node_number;
-    if (el_number != UINT64_MAX && !is_lower)
-        head->number = el_number;
-    const bool stays_lower = is_lower && head->loss != LOSS_NONE;
-    if (stays_behind || stays_lower)
-        head->loss = LOSS_CONFIRMED;
-    else if (is_lower || is_behind)
-        head->loss = LOSS_SUSPECTED;
-    else
-        head->loss = LOSS_NONE;
-    head->is_behind = is_behind;
-    head->node_number = node_number;
-    head->last_number = el_number;
-    return check_is_loss_confirmed(head);
-}
-
-bool check_is_loss_confirmed(const struct check_el_head *head)
-{
-    return head->loss == LOSS_CONFIRMED;
-}
-
 void check_evaluate(const struct config_healthd *config, const struct check_facts *f, struct boost_tolerance *tolerance,
                     struct check_result *v)
 {

@@ -32,7 +32,7 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
     h->client.txpool = m->empty.txpool;
     h->outlook.execution = execution_forks_compare(&h->outlook.rules, &m->schedule.schedule, m->el_head_s);
     h->client.may_restart_reset = client_has(h->client.kind, QUIRK_RESTARTS_RESET) && !m->first_reset.is_over;
-    h->el_silent_since_ns = el_watch_silent_since_ns(&m->el_watch, now_ns);
+    h->el_silent_since_ns = h->sequencer_active == NODE_YES ? el_watch_silent_since_ns(&m->el_watch, now_ns) : 0;
     h->is_full_check = full;
     h->sequence++;
     h->checked_mono_ns = now_ns;
@@ -85,7 +85,7 @@ void monitor_free(struct monitor *m)
     round_cancel(m->liveness_round);
     empty_blocks_watch_cancel(&m->empty);
     schedule_watch_cancel(&m->schedule);
-    (void)el_watch_tick(&m->el_watch, false, 0);
+    (void)el_watch_tick(&m->el_watch, EL_WATCH_OFF, 0);
     rpc_cancel(m->long_call);
     free(m);
 }
@@ -161,6 +161,7 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
     m->round_generation = m->active_generation;
     m->has_answered = false;
     m->round_begun_ns = now_ns;
+    m->lost_before_round = m->lost;
     m->round_timeout_ms = timeout_ms;
     if (kind == ROUND_FULL) {
         m->full_wanted = false;
@@ -174,6 +175,8 @@ static void start_round(struct monitor *m, enum round_kind kind, uint64_t now_ns
         LOG_ERROR("health check could not be started: out of memory");
         return;
     }
+    if (m->page.last.node_reachable != 0 && !m->may_have_restarted && hash_is_known(m->page.last.unsafe_head.hash))
+        round_note_earlier_head(m->round, m->page.last.unsafe_head.number);
     if (may_ask_sequencer(m, kind, now_ns))
         round_ask_sequencer(m->round, timeout_ms);
     if (kind == ROUND_FULL && now_ns >= m->next_identity_ns)
@@ -191,6 +194,8 @@ static uint64_t tick_liveness(struct monitor *m, uint64_t now_ns)
     if (now_ns < m->next_liveness_ns)
         return m->next_liveness_ns;
     m->next_liveness_ns = now_ns + MONITOR_LIVENESS_MS * MS_NS;
+    m->liveness_begun_ns = now_ns;
+    m->lost_before_liveness = m->lost;
     enum round_kind kind = client_watch_is_slow(&m->client, &m->page.last.client) ? ROUND_PING : ROUND_LIVENESS;
     m->liveness_round = round_start(m->outbound, m->config, kind, PROBE_TIMEOUT_MS, monitor_on_liveness_round, m);
     return m->liveness_round != NULL ? UINT64_MAX : m->next_liveness_ns;
@@ -220,10 +225,19 @@ static uint64_t tick_checks(struct monitor *m, uint64_t now_ns)
     return min_u64(m->next_full_ns, next);
 }
 
+static enum el_watch_mode choose_el_watch(const struct monitor *m)
+{
+    if (!m->el_seen)
+        return EL_WATCH_OFF;
+    if (m->page.last.sequencer_active == NODE_YES)
+        return EL_WATCH_NUMBER;
+    return m->page.last.el_times_out != 0 ? EL_WATCH_BLOCK : EL_WATCH_OFF;
+}
+
 static uint64_t tick_el_watch(struct monitor *m, uint64_t now_ns)
 {
     struct msg_health *h = &m->page.last;
-    const uint64_t due_ns = el_watch_tick(&m->el_watch, m->el_seen && h->sequencer_active == NODE_YES, now_ns);
+    const uint64_t due_ns = el_watch_tick(&m->el_watch, choose_el_watch(m), now_ns);
     /* A slow answer must reach the supervisor before the deadline that the silence has set there. */
     if (h->el_silent_since_ns != 0 && h->el_silent_since_ns != m->el_watch.since_ns) {
         h->el_silent_since_ns = 0;
@@ -336,8 +350,14 @@ void monitor_set_wedged(struct monitor *m, bool is_wedged)
     m->full_wanted = true;
 }
 
-void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns)
+void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t asked_ns, uint64_t now_ns)
 {
+    /* A round's status has overtaken this one, so the lower head may just be the older one. If op-node has rewound, the
+     * next round shows that. */
+    if (asked_ns < m->status_stored_ns && status->unsafe_head.number < m->page.last.unsafe_head.number) {
+        m->light_wanted = true;
+        return;
+    }
     if (m->page.last.node_reachable == 0)
         m->full_wanted = true;
     m->has_answered = true;

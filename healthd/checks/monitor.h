@@ -81,8 +81,8 @@ void monitor_note_command(struct monitor *m, enum node_tristate active, bool may
 void monitor_note_result(struct monitor *m, const struct msg_node_result *result, uint64_t now_ns);
 void monitor_set_wedged(struct monitor *m, bool is_wedged);
 /* Stores a status that was read from op-node during one of the supervisor's commands, outside any round. The next
- * health report includes it. */
-void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t now_ns);
+ * health report includes it. The status was requested at `asked_ns` or later. */
+void monitor_note_status(struct monitor *m, const struct node_status *status, uint64_t asked_ns, uint64_t now_ns);
 
 /* Stores the questions that the consensus worker asks in order to collect evidence: whether certain L1 origins are
  * still canonical, and which block this node has at a certain height. Publishes a health report if the answer for the

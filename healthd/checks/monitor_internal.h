@@ -6,6 +6,7 @@
 #include "healthd/checks/el_watch.h"
 #include "healthd/checks/empty_blocks_watch.h"
 #include "healthd/checks/first_reset.h"
+#include "healthd/checks/lost_blocks.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/checks/node_facts.h"
 #include "healthd/checks/schedule_watch.h"
@@ -35,17 +36,20 @@ struct monitor {
     bool may_have_restarted;      /* No status has arrived since monitor_invalidate_identity. */
     bool clock_distrusted;
     bool el_seen;              /* The execution client has responded at least once. */
+    uint64_t el_answered_ns;   /* When the last full check that it answered began. */
     unsigned el_silent_checks; /* Consecutive full checks that the execution client did not answer. */
     bool was_el_faulty; /* In the last liveness round, the execution client did not respond or had lost blocks. */
     bool light_wanted;
     bool full_wanted;
-    struct check_el_head el_head;
+    struct lost_blocks lost;
+    struct lost_blocks lost_before_round, lost_before_liveness; /* `lost` when `round` and `liveness_round` began. */
     /* The execution client's head in the last round, or all zero if that round did not read it. */
     struct block_id el_latest;
     uint64_t el_timestamp;
     uint64_t el_head_s; /* The timestamp of the last head that a full check has read from the execution client. */
     uint64_t next_full_ns, next_light_ns, next_probe_ns, next_liveness_ns, next_identity_ns;
-    uint64_t round_begun_ns, round_timeout_ms;
+    uint64_t round_begun_ns, round_timeout_ms, liveness_begun_ns;
+    uint64_t status_stored_ns;    /* When the status in the health report was stored. */
     unsigned rechecks;            /* The number of consecutive full checks that found a fault. */
     uint64_t fast_until_ns;       /* Until this time, a silent op-node is polled every MONITOR_PROBE_FAST_MS. */
     uint64_t next_loss_ns;        /* Until this time, another closed connection triggers no full check. */

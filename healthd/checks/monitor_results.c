@@ -72,6 +72,7 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
         m->facts.may_have_lost_blocks = true;
     if (!block_id_equal(&h->unsafe_head, &s->unsafe_head))
         m->head_moved_ns = now_ns;
+    m->status_stored_ns = now_ns;
     m->may_have_restarted = false;
     h->node_reachable = 1;
     h->node_gone = 0;
@@ -111,10 +112,12 @@ static void apply_sequencer_state(struct monitor *m, const struct round_facts *f
  * may have configured a dummy address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    const uint64_t alive_ns = max_u64(m->head_moved_ns, m->el_watch.answer_ns);
+    const uint64_t alive_ns = max_u64(max_u64(m->head_moved_ns, m->el_answered_ns), m->el_watch.answer_ns);
     bool is_slow = f->el_timeouts > 0 && now_ns < alive_ns + LIMIT_CLIENT_MS * MS_NS;
-    if (f->el_answered)
+    if (f->el_answered) {
         m->el_seen = true;
+        m->el_answered_ns = m->round_begun_ns;
+    }
     if (!m->el_seen || f->el_unanswered < ROUND_EL_CALLS || is_slow) {
         m->el_silent_checks = 0;
         return false;
@@ -131,25 +134,34 @@ static bool el_missed_round(const struct monitor *m, const struct round_facts *f
     return m->el_seen && !f->el_answered;
 }
 
-/* Compares the execution client's head in this round with op-node's head and with earlier rounds. Returns true if more
- * than one round shows that the execution client has lost blocks. */
-static bool el_has_lost_blocks(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
+/* Returns op-node's head for the comparison with the execution client's. */
+static uint64_t find_node_number(const struct monitor *m, const struct round_facts *f)
 {
-    m->el_head.is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK);
-    if (f->check.sync.ok) {
-        /* Skip a status without a head. It means that op-node is resetting, perhaps because the execution client lost
-         * blocks. */
-        if (!node_status_is_blank(&f->status))
-            (void)check_lost_blocks(&m->el_head, f->status.unsafe_head.number, f->el_number, now_ns);
-    } else if (f->node_answered) {
-        /* op-node is alive but this round has no status from it, so use its last known head. */
-        (void)check_lost_blocks(&m->el_head, m->page.last.unsafe_head.number, f->el_number, now_ns);
-    } else {
-        (void)check_lost_blocks(&m->el_head, 0, f->el_number, now_ns);
+    if (f->check.sync.ok)
+        return f->status.unsafe_head.number;
+    return f->node_answered ? m->page.last.unsafe_head.number : 0;
+}
+
+/* Judges whether the execution client has lost blocks. `earlier` is m->lost from when the round began. */
+static struct lost_blocks judge_loss(struct monitor *m, const struct round_facts *f, const struct lost_blocks *earlier,
+                                     uint64_t begun_ns, uint64_t now_ns)
+{
+    const struct heads_sample sample = {.begun_ns = begun_ns,
+                                        .ended_ns = now_ns,
+                                        .node_number = find_node_number(m, f),
+                                        .el_number = f->el_number,
+                                        .is_exact = client_has(m->page.last.client.kind, QUIRK_ACCEPTS_ANY_BLOCK)};
+    struct lost_blocks result = m->lost;
+    result.is_new_suspicion = false;
+    /* Skip a status without a head. It means that op-node is resetting, perhaps because the execution client lost
+     * blocks. */
+    if (!f->check.sync.ok || !node_status_is_blank(&f->status)) {
+        result = lost_blocks_judge(earlier, &sample);
+        lost_blocks_keep_newest(&m->lost, &result);
     }
-    if (m->el_head.loss != LOSS_NONE || el_missed_round(m, f))
+    if (result.loss != LOSS_NONE || m->lost.loss != LOSS_NONE || el_missed_round(m, f))
         m->facts.may_have_lost_blocks = true;
-    return check_is_loss_confirmed(&m->el_head);
+    return result;
 }
 
 static void apply_rules(struct monitor *m, const struct rollup_rules *rules)
@@ -213,12 +225,12 @@ static void log_success(struct monitor *m, bool is_healthy, uint64_t now_ns)
 
 static void apply_full_round(struct monitor *m, const struct round_facts *f, uint64_t now_ns)
 {
-    const bool was_suspect = m->el_head.loss != LOSS_NONE;
-    const bool el_lacks = el_has_lost_blocks(m, f, now_ns);
+    const struct lost_blocks lost = judge_loss(m, f, &m->lost_before_round, m->round_begun_ns, now_ns);
+    const bool el_lacks = lost.loss == LOSS_CONFIRMED;
     struct msg_health *h = &m->page.last;
     struct check_facts facts = f->check;
     struct check_result v;
-    facts.wall_s = clock_wall_ms() / 1000;
+    facts.wall_s = saturating_sub(clock_wall_ms(), (now_ns - m->round_begun_ns) / MS_NS) / 1000;
     facts.wall_distrusted = m->clock_distrusted;
     facts.el_gone = el_is_gone(m, f, now_ns);
     facts.el_lost = f->el_syncing != NODE_YES && el_lacks;
@@ -232,9 +244,9 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     }
     /* If the execution client is newly suspected of having lost blocks, run another full check immediately to confirm
      * or refute that. */
-    if (m->el_head.loss == LOSS_SUSPECTED && !was_suspect)
+    if (lost.is_new_suspicion)
         m->full_wanted = true;
-    facts.head_unchanged_s = (now_ns - m->head_moved_ns) / (1000 * MS_NS);
+    facts.head_unchanged_s = saturating_sub(m->round_begun_ns, m->head_moved_ns) / (1000 * MS_NS);
     facts.is_at_genesis = h->unsafe_head.number == 0;
     check_evaluate(m->config, &facts, &m->tolerance, &v);
     log_success(m, v.reason == HEALTH_OK, now_ns);
@@ -331,6 +343,8 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     const bool is_slow_but_alive = client_has(h->client.kind, QUIRK_SLOW_STATUS) && is_alive;
     if (f->check.sync.ok || is_slow_but_alive)
         m->client.status_ms = f->status_ms;
+    if (f->check.sync.ok && f->active != NODE_DONT_KNOW)
+        m->client.status_extra_ms = saturating_sub(f->status_ms, f->active_ms);
     h->client.status_ms = client_watch_is_slow(&m->client, &h->client) ? m->client.status_ms : 0;
     m->el_latest = f->el_head;
     m->el_timestamp = f->el_timestamp;
@@ -385,7 +399,8 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
     struct monitor *m = ctx;
     struct msg_health *h = &m->page.last;
     const uint64_t now_ns = clock_mono_ns();
-    const bool is_el_faulty = el_has_lost_blocks(m, f, now_ns) || el_missed_round(m, f);
+    const enum block_loss loss = judge_loss(m, f, &m->lost_before_liveness, m->liveness_begun_ns, now_ns).loss;
+    const bool is_el_faulty = loss == LOSS_CONFIRMED || el_missed_round(m, f);
     const bool has_answered = kind == ROUND_PING ? f->node_answered : f->check.sync.ok;
     const bool has_stopped_answering = !has_answered && h->node_reachable != 0;
     m->liveness_round = NULL;
@@ -397,7 +412,7 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
      * Request a light round, which reads the status again and publishes it. */
     if (f->check.sync.ok && may_show_reorg(m, &f->status))
         m->light_wanted = true;
-    if (m->el_head.loss == LOSS_SUSPECTED)
+    if (loss == LOSS_SUSPECTED)
         m->next_liveness_ns = 0; /* Start the next round immediately, to confirm the suspected loss of blocks. */
     const bool is_new_el_fault = is_el_faulty && !m->was_el_faulty;
     if (has_stopped_answering || is_new_el_fault)

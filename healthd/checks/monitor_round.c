@@ -11,7 +11,7 @@
 
 #define EL_TIMEOUT_MS 1000
 /* If eth_syncing reports a sync but names no target block, the execution client counts as syncing only if it is more
- * than this many blocks behind op-node. The margin is needed because the two heads are read at different moments. */
+ * than this many blocks behind op-node. The margin allows for blocks that it is still importing. */
 #define EL_NEAR_BLOCKS 8
 
 struct round_slot {
@@ -30,17 +30,20 @@ struct round {
     struct round_slot slots[CALL_COUNT];
     struct outbound_call *boost; /* The HTTP GET request for rollup-boost's health, or NULL. */
     unsigned open;               /* The number of unfinished calls. */
+    uint64_t earlier_head;       /* op-node's head from before this round, or UINT64_MAX if unknown. */
     bool el_has_no_target;       /* eth_syncing reports a sync, but names no block above the client's own head. */
     struct round_facts facts;
 };
 
 /* Clears el_syncing if eth_syncing reports a sync although no blocks are missing. Execution clients do that before a
  * chain's first block, and geth does it while it indexes old transactions. Such a report names no higher target block.
- * But reth names none in a real sync either, so the execution client's head is also compared with op-node's. */
+ * But reth names none in a real sync either, so the execution client's head is also compared with op-node's. This
+ * round's status may be much newer than that head, so an earlier one is preferred. */
 static void correct_el_syncing(struct round *r)
 {
     struct round_facts *f = &r->facts;
-    if (r->el_has_no_target && f->el_head.number + EL_NEAR_BLOCKS >= f->status.unsafe_head.number)
+    const uint64_t node_number = min_u64(r->earlier_head, f->status.unsafe_head.number);
+    if (r->el_has_no_target && f->el_head.number + EL_NEAR_BLOCKS >= node_number)
         f->el_syncing = NODE_NO;
 }
 
@@ -187,6 +190,7 @@ static void on_answer(void *ctx, const struct rpc_answer *a)
         break;
     case CALL_ACTIVE:
         f->active = read_bool(a);
+        f->active_ms = (clock_mono_ns() - r->begun_ns) / MS_NS;
         break;
     case CALL_ENABLED:
         /* Old op-node versions lack admin_conductorEnabled. Assume that such an op-node uses a conductor. */
@@ -330,7 +334,7 @@ struct round *round_start(struct outbound *h, const struct config_healthd *confi
     r->begun_ns = clock_mono_ns();
     r->done = done;
     r->ctx = ctx;
-    r->facts.el_number = UINT64_MAX;
+    r->earlier_head = r->facts.el_number = UINT64_MAX;
     r->facts.active = r->facts.enabled = r->facts.el_syncing = NODE_DONT_KNOW;
     set_call(&r->facts.check.sync, false, not_made);
     set_call(&r->facts.check.supervisor, false, not_made);
@@ -349,6 +353,11 @@ struct round *round_start(struct outbound *h, const struct config_healthd *confi
         return NULL;
     }
     return r;
+}
+
+void round_note_earlier_head(struct round *r, uint64_t number)
+{
+    r->earlier_head = number;
 }
 
 void round_ask_sequencer(struct round *r, uint64_t timeout_ms)

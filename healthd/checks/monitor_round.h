@@ -55,6 +55,7 @@ struct round_facts {
     unsigned el_unanswered;
     unsigned el_timeouts; /* The number of calls to the execution client that timed out. */
     uint64_t status_ms;   /* The duration of the optimism_syncStatus call. */
+    uint64_t active_ms;   /* The duration of the admin_sequencerActive call. */
     struct block_id el_head;
     uint64_t el_timestamp, gas_limit; /* The timestamp and gas limit of el_head. */
     uint64_t el_transactions;         /* The number of transactions in el_head, or 0 if unknown. */
@@ -82,6 +83,8 @@ typedef void (*round_done_fn)(void *ctx, enum round_kind kind, const struct roun
 struct round *round_start(struct outbound *h, const struct config_healthd *config, enum round_kind kind,
                           uint64_t timeout_ms, round_done_fn done, void *ctx);
 
+/* Tells a round that has just been started which unsafe head op-node had before. */
+void round_note_earlier_head(struct round *r, uint64_t number);
 /* Adds a call that asks whether op-node sequences to a round that has just been started. A full round also asks whether
  * op-node uses its conductor. */
 void round_ask_sequencer(struct round *r, uint64_t timeout_ms);

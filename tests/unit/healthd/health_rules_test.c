@@ -189,75 +189,6 @@ static void test_only_an_old_head(void **state)
     assert_int_equal(tolerance.count, 0);
 }
 
-/* Each row is one look: the heads of op-node and its client, and whether the client has lost blocks by then. */
-static void test_an_execution_client_that_lost_blocks(void **state)
-{
-    static const struct {
-        const char *what;
-        uint64_t node, el;
-        bool is_lost;
-    } looks[] = {
-        {"equal", 100, 100, false},
-        {"a block is being inserted", 102, 100, false},
-        {"the next one, too", 103, 101, false},
-        {"one may take long", 102, 101, false},
-        {"very long", 102, 101, false},
-        {"two blocks are missing", 103, 101, false},
-        {"and stay missing", 103, 101, true},
-        {"inserted", 102, 102, false},
-        {"a first look at the loss", 102, 90, false},
-        {"a second look", 102, 90, true},
-        {"some blocks are back", 103, 95, true},
-        {"all blocks are back", 103, 102, false},
-        {"an L1 reorg: op-node resets", 0, 90, false},
-        {"and takes long", 0, 90, false},
-        {"and has stepped back, too", 90, 90, false},
-        {"a loss", 91, 80, false},
-        {"no answer", 91, UINT64_MAX, false},
-        {"a loss again", 91, 80, false},
-        {"confirmed", 91, 80, true},
-        {"op-node has reset", 80, 80, false},
-        {"the client is empty", 81, 0, false},
-        {"and stays so", 81, 0, true},
-        {"it is filled", 81, 81, false},
-        {"op-node takes a block whose parent is missing", 85, 81, false},
-        {"and the next one", 86, 81, true},
-        {"the client syncs", 87, 84, true},
-        {"it has all but the newest", 88, 87, false},
-        {"both catch up, and the client was asked first", 120, 100, false},
-        {"and again", 140, 120, false},
-    };
-    struct check_el_head head = {0};
-    (void)state;
-    for (size_t i = 0; i < sizeof looks / sizeof looks[0]; i++)
-        if (check_lost_blocks(&head, looks[i].node, looks[i].el, 0) != looks[i].is_lost)
-            fail_msg("%s", looks[i].what);
-}
-
-static void test_one_block_counts_where_none_is_shown_early(void **state)
-{
-    struct check_el_head head = {.is_exact = true};
-    (void)state;
-    assert_false(check_lost_blocks(&head, 101, 100, 0));
-    assert_false(check_lost_blocks(&head, 102, 101, 0)); /* the two were asked at other times */
-    assert_true(check_lost_blocks(&head, 102, 101, 0));
-    assert_false(check_lost_blocks(&head, 102, 102, 0));
-}
-
-static void test_one_block_counts_when_both_heads_stop_moving(void **state)
-{
-    const uint64_t second_ns = 1000000000;
-    struct check_el_head head = {0};
-    (void)state;
-    for (uint64_t s = 1; s <= 30; s++) /* each look falls between op-node's step and its client's */
-        assert_false(check_lost_blocks(&head, 101 + s, 100 + s, s * second_ns));
-    assert_false(check_lost_blocks(&head, 131, 130, 35 * second_ns));
-    assert_false(check_lost_blocks(&head, 131, 130, 37 * second_ns));
-    assert_true(check_lost_blocks(&head, 131, 130, 38 * second_ns));
-    assert_false(check_lost_blocks(&head, 131, 131, 39 * second_ns));
-    assert_false(check_lost_blocks(&head, 131, 131, 99 * second_ns));
-}
-
 /* At first everything fails. Repairing one thing after the other shows the order of the rules. */
 static void test_the_first_failing_rule_decides(void **state)
 {
@@ -368,9 +299,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_numbers_at_their_boundaries),
         cmocka_unit_test(test_only_an_old_head),
-        cmocka_unit_test(test_an_execution_client_that_lost_blocks),
-        cmocka_unit_test(test_one_block_counts_where_none_is_shown_early),
-        cmocka_unit_test(test_one_block_counts_when_both_heads_stop_moving),
         cmocka_unit_test(test_the_first_failing_rule_decides),
         cmocka_unit_test(test_no_head_yet),
         cmocka_unit_test(test_a_distrusted_clock),

@@ -173,6 +173,12 @@ static void test_syncing_at_block_0(void **state)
     fake_node_set_mode(b->node, FAKE_SYNCING, FAKE_RESULT, zeros);
     fake_node_set_mode(b->node, FAKE_BLOCK, FAKE_RESULT, genesis);
     assert_int_equal(run_round(b, ROUND_FULL)->el_syncing, NODE_YES); /* op-node's head is block 100 */
+    /* The execution client has the head that op-node had before, so the round's own status may just be newer. */
+    b->done = false;
+    round_note_earlier_head(round_start(b->http, &b->config, ROUND_FULL, TIMEOUT_MS, on_done, b), 0);
+    while (!b->done)
+        test_loop_step(5);
+    assert_int_equal(b->facts.el_syncing, NODE_NO);
     fake_node_set_head(b->node, &first);
     assert_int_equal(run_round(b, ROUND_FULL)->el_syncing, NODE_NO);
 }
