@@ -45,6 +45,9 @@ static void watch_op_node(struct conductor *c)
     const struct facts *f = &c->facts;
     const struct msg_health *h = &f->node.health;
     const uint64_t number = h->unsafe_head.number, head = f->cluster.view.head.number;
+    /* On a fast chain, op-node jumps past the replayed blocks with the gossiped ones that it has queued. Until the
+     * replay's result says which blocks were posted, the hole would be reported to the leader as received. */
+    const bool is_replaying = f->now_ns < c->sequencer.replay.not_before_ns;
 
     /* The commit of one more block can succeed after this node has lost leadership. */
     if (cluster_is_led_here(&f->cluster) && f->node.sequencer > SEQUENCER_IDLE)
@@ -53,7 +56,7 @@ static void watch_op_node(struct conductor *c)
         holes_on_unobserved(&c->holes, head);
     else if (number <= max_u64(h->safe_head.number, h->local_safe_head.number))
         holes_on_unobserved(&c->holes, number);
-    else if (number > c->sequencer.replay.target && !cluster_is_led_here(&f->cluster))
+    else if (number > c->sequencer.replay.target && !is_replaying && !cluster_is_led_here(&f->cluster))
         holes_on_head(&c->holes, number);
 }
 

@@ -134,6 +134,17 @@ static void back_off_restart(struct sequencer *q)
     q->started_ns = q->facts->now_ns;
 }
 
+/* Returns whether a running sequencer, whose status has shown `head`, is on the consensus head. On a fast chain, it may
+ * have committed further blocks before that status arrived. */
+static bool is_on_consensus_head(const struct sequencer *q, const struct block_id *head)
+{
+    const struct facts *f = q->facts;
+    const struct block_id *consensus_head = &f->cluster.last.head;
+    const bool has_built_it =
+        f->progress.own_commit_ns > q->operation.begun_ns && f->node.committed.number == consensus_head->number;
+    return block_id_equal(consensus_head, head) || (has_built_it && head->number < consensus_head->number);
+}
+
 static bool has_succeeded(const struct sequencer *q, const struct msg_node_result *res)
 {
     switch (res->rc) {
@@ -146,8 +157,8 @@ static bool has_succeeded(const struct sequencer *q, const struct msg_node_resul
          * part of the missing blocks, a higher head is merely progress. And a sequencer that was already running
          * (NODE_CMD_ACCEPT_RUNNING) keeps committing blocks while its head is verified, so that head may be the current
          * consensus head. */
-        return q->operation.is_partial || (q->operation.verb == NODE_CMD_ACCEPT_RUNNING &&
-                                           block_id_equal(&q->facts->cluster.last.head, &res->head));
+        return q->operation.is_partial ||
+               (q->operation.verb == NODE_CMD_ACCEPT_RUNNING && is_on_consensus_head(q, &res->head));
     default:
         return false;
     }

@@ -209,6 +209,25 @@ static void test_an_outdated_report_of_a_conflict(void **state)
     assert_int_equal(f->sent_count, 0);
 }
 
+/* On a fast chain, the sequencer commits further blocks while a slow status is on its way. */
+static void test_a_status_that_commits_have_overtaken_is_not_ahead(void **state)
+{
+    (void)state;
+    fake_run_ms(f, 10);
+    fake_conflict(f, 10, true);
+    expect_permit(false);
+    fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
+    struct fake_sent accept = expect_command(NODE_CMD_ACCEPT_RUNNING);
+    fake_run_ms(f, 400);
+    f->consensus.commits_total += 2;
+    f->consensus.last_commit_number = 12;
+    f->consensus.head_changed_ms = f->now_ns / 1000000;
+    fake_set_head(f, 12);
+    accept.body.node_cmd.head = fake_block(11);
+    fake_node_result(f, &accept, NODE_AHEAD, NODE_YES);
+    expect_permit(true);
+}
+
 /* Without another voter, the leader keeps trying, at growing intervals, and keeps leadership. */
 static void test_ahead_without_another_voter(void **state)
 {
@@ -287,6 +306,7 @@ int main(void)
         TL(test_an_earlier_check_does_not_count),
         TL(test_a_sequencer_that_seals_a_discarded_block_is_restarted),
         TL(test_an_outdated_report_of_a_conflict),
+        TL(test_a_status_that_commits_have_overtaken_is_not_ahead),
         TL(test_ahead_without_another_voter),
         TL(test_ahead_beside_a_ready_voter),
         TL(test_restarts_without_a_commit_back_off),
