@@ -7,6 +7,7 @@
 #include "consensus/backfill/backfill.h"
 #include "consensus/calls/calls.h"
 #include "consensus/commit/commit_payload.h"
+#include "consensus/commit/feed_replicas.h"
 #include "consensus/core/core.h"
 #include "consensus/export/export_payloads.h"
 #include "consensus/formation/formation.h"
@@ -35,6 +36,7 @@ struct node {
     /* The state of each feature, which only that feature's folder writes. node_wire connects these structs to each
      * other before the loop starts. */
     struct commits commits;
+    struct replica_feed replica_feed;
     struct rewind rewind;
     struct member_changes member_changes;
     struct transfer transfer;

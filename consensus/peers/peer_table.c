@@ -36,9 +36,8 @@ static bool is_from_newer_member(const struct conn *c)
            identity_has_cluster(p->cluster_id) && !conn_is_non_member(c);
 }
 
-static void send_reports(struct peers *p, uint64_t now_ms)
+static void put_report(const struct peers *p, uint64_t now_ms, struct frame_out *out)
 {
-    struct frame_out out = {.payload_len = 0};
     struct frame_report report = p->report;
     report.age_ms = report.valid ? (uint32_t)(now_ms - p->report_ms) : 0;
     /* The receiver compares wall_ms + age_ms with its own clock to detect clock skew. But age_ms omits any time that
@@ -46,7 +45,13 @@ static void send_reports(struct peers *p, uint64_t now_ms)
      * that wait would look like skew, so wall_ms is derived from the current time instead. */
     report.report.wall_ms = clock_wall_ms() - report.age_ms;
     hint_put_reached(p, &report);
-    frame_put_report(&out, &report);
+    frame_put_report(out, &report);
+}
+
+static void send_reports(struct peers *p, uint64_t now_ms)
+{
+    struct frame_out out = {.payload_len = 0};
+    put_report(p, now_ms, &out);
     for (struct peer *peer = p->list; peer != NULL; peer = peer->next)
         if (peer->control.established != NULL)
             conn_send_small(peer->control.established, &out);
@@ -317,6 +322,19 @@ void peers_set_shadow_report(struct peers *p, const struct shadow_report *report
         return;
     p->report.report.shadow = *report;
     p->next_report_ms = clock_mono_ms();
+}
+
+void peers_report_to_replicas(struct peers *p, const struct block_id *acknowledged)
+{
+    struct frame_out out = {.payload_len = 0};
+    if (!p->report.valid)
+        return;
+    p->report.report.acknowledged = *acknowledged;
+    p->next_report_ms = min_u64(p->next_report_ms, p->last_report_due_ms + REPORT_PERIOD_MS);
+    put_report(p, clock_mono_ms(), &out);
+    for (struct peer *peer = p->list; peer != NULL; peer = peer->next)
+        if ((peer->features & FEATURE_REPLICA) != 0 && peer->control.established != NULL)
+            conn_send_small(peer->control.established, &out);
 }
 
 bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t now_ms, struct msg_status_report *ret_report,
