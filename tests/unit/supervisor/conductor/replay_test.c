@@ -69,6 +69,14 @@ static void expect_replay(uint64_t above, uint64_t up_to, uint32_t posted_count)
     fake_expect_none(f, MSG_EXPORT);
 }
 
+static void lost_blocks_are_replayed_up_to_the_own_head(void **state)
+{
+    (void)state;
+    f->more.client.needs_from = 4;
+    fake_heads(f, 11, 3, NODE_NO);
+    answer_export(3, 11);
+}
+
 static void gossip_goes_first_while_it_works(void **state)
 {
     (void)state;
@@ -404,6 +412,7 @@ static void too_old_but_as_good_as_any(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TF(lost_blocks_are_replayed_up_to_the_own_head),
         TF(gossip_goes_first_while_it_works),
         TF(old_blocks_are_no_evidence_against_gossip),
         TF(every_miss_waits_for_a_slow_import),
