@@ -48,6 +48,8 @@ static void test_an_execution_client_that_lost_blocks(void **state)
         {"it has all but the newest", 88, 87, false},
         {"both catch up, and the client was asked first", 120, 100, false},
         {"and again", 140, 120, false},
+        {"an L1 reorg reaches the client first", 140, 110, false},
+        {"and then op-node", 110, 110, false},
     };
     struct lost_blocks head = {0};
     (void)state;

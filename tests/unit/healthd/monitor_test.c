@@ -101,17 +101,16 @@ struct bench {
 /* A follower's op-node on block 100 has passed its first check. */
 static int open_bench(void **state)
 {
-    static struct bench b;
-    b = (struct bench){.config = {.node_kind = CLIENT_OP_NODE, .interval_ms = 60000, .unsafe_interval_ms = 60000},
-                       .node = fake_node_new(100),
-                       .http = test_outbound_new(NULL)};
-    fake_node_url(b.node, b.config.node_rpc, sizeof b.config.node_rpc);
-    fake_node_url(b.node, b.config.execution_rpc, sizeof b.config.execution_rpc);
-    fake_node_set_timestamp(b.node, clock_wall_ms() / 1000);
-    b.m = monitor_new(b.http, &b.config, clock_mono_ns(), on_health, NULL);
-    b.health = &monitor_page(b.m)->last;
-    run_until_full_check(b.m);
-    *state = &b;
+    struct bench *b = *state = test_malloc(sizeof *b);
+    *b = (struct bench){.config = {.node_kind = CLIENT_OP_NODE, .interval_ms = 60000, .unsafe_interval_ms = 60000},
+                        .node = fake_node_new(100),
+                        .http = test_outbound_new(NULL)};
+    fake_node_url(b->node, b->config.node_rpc, sizeof b->config.node_rpc);
+    fake_node_url(b->node, b->config.execution_rpc, sizeof b->config.execution_rpc);
+    fake_node_set_timestamp(b->node, clock_wall_ms() / 1000);
+    b->m = monitor_new(b->http, &b->config, clock_mono_ns(), on_health, NULL);
+    b->health = &monitor_page(b->m)->last;
+    run_until_full_check(b->m);
     return 0;
 }
 
@@ -121,6 +120,7 @@ static int close_bench(void **state)
     monitor_free(b->m);
     test_outbound_free(b->http);
     fake_node_free(b->node);
+    test_free(*state);
     return 0;
 }
 
