@@ -30,6 +30,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # process takes one share of the range, so that two of them never pick the same ports.
 PORT_RANGE = range(15000, 32000)
 PORT_SHARES = 34
+wait_factor = 1  # See longer_waits.
 HEIGHT_POLL_S = 0.1  # a block height is not a transient state, so it needs no fast polling
 LIKES = ("op-node", "follow", "elsync", "kona", "base")  # op-node-sim --like
 SIMULATOR = os.environ.get("OC_SIMULATOR")  # tests/run gives all clusters the op-node-sim without sanitizers
@@ -616,9 +617,21 @@ def try_resume(node):
         return False
 
 
+@contextlib.contextmanager
+def longer_waits(factor):
+    """Multiplies the timeouts of wait_for, for a chain that is slower than its test expects."""
+    global wait_factor
+    before, wait_factor = wait_factor, factor
+    try:
+        yield
+    finally:
+        wait_factor = before
+
+
 def wait_for(look, timeout, what, interval_s=0.02):
     """Polls until look() is truthy, and returns that."""
     start = time.monotonic()
+    timeout *= wait_factor
     deadline = start + timeout
     while True:
         began = time.monotonic()

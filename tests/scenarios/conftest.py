@@ -15,9 +15,15 @@ def pytest_pycollect_makeitem(collector, obj):
     items = []
     for entry in (entry for entry in scene.SCENARIOS.values() if entry.play is obj):
         item = make_item(collector, entry)
-        marker = item.get_closest_marker("other_clients")
-        items += [item, *(copy_for_client(collector, entry, like) for like in (marker.args if marker else ()))]
+        items += [item, *(copy_for_client(collector, entry, like) for like in arguments_of(item, "other_clients"))]
+        items += [copy_for_block_time(collector, entry, ms) for ms in arguments_of(item, "block_times")
+                  if ms != entry.block_time_ms]
     return items or None
+
+
+def arguments_of(item, marker_name):
+    marker = item.get_closest_marker(marker_name)
+    return marker.args if marker else ()
 
 
 def make_item(collector, entry, suffix=""):
@@ -38,4 +44,12 @@ def make_item(collector, entry, suffix=""):
 def copy_for_client(collector, entry, like):
     item = make_item(collector, dataclasses.replace(entry, options={**entry.options, "like": like}), f"[{like}]")
     item.add_marker("nightly")
+    return item
+
+
+def copy_for_block_time(collector, entry, block_time_ms):
+    item = make_item(collector, entry.at_block_time(block_time_ms), f"[{block_time_ms}ms]")
+    item.add_marker("nightly")
+    if block_time_ms > entry.block_time_ms:
+        item.add_marker(pytest.mark.timeout(300 + 100 * block_time_ms // 1000))
     return item

@@ -5,7 +5,7 @@ import pytest
 
 from scene import cl, scenario, wall_ms
 
-pytestmark = pytest.mark.production_timing
+pytestmark = [pytest.mark.production_timing, pytest.mark.block_times(200, 12_000)]
 
 BOOST = ["--rollup-boost.enabled"]
 L1_BEHIND_S = 30  # from then on, a node's L1 counts as old

@@ -10,6 +10,8 @@ from scene import cl, scenario
 from self_repair import voters
 from shadow import UNMANAGED, fetch, shadowing
 
+pytestmark = pytest.mark.block_times(200, 12_000)
+
 NO_SYNC = ["--sim=no_sync=1"]
 
 
@@ -94,6 +96,19 @@ def a_replica_fills_holes_and_each_is_counted_once(s):
     cl.wait_for(lambda: s.el_head(replica) > lost, 10, "the replica to pass the hole")
     cl.wait_for(lambda: len(holes(s)) > 1, 10, "the second event")
     assert holes(s) == [dropped, lost]
+
+
+@scenario(**with_replica())
+def a_replica_has_a_missing_block_before_the_next(s):
+    """It gets no gossip at all. A busy machine may delay single blocks, so only most of them must be in time."""
+    lead, replica = begin(s)
+    s.cut_gossip(replica)
+    first = s.el_head(lead) + 2
+    cl.wait_for(lambda: s.el_head(replica) > first + 10, 20, "the replica to get the blocks")
+    acknowledged = {e["number"]: e["t"] for e in s.c.journal_events("acknowledged")}
+    posted = {e["number"]: e["t"] for e in s.events(replica, "adopted") if e["via"] == "posted"}
+    late = [number for number in range(first, first + 10) if posted[number] > acknowledged[number + 1]]
+    assert len(late) <= 3, f"these blocks came after the next one: {late}"
 
 
 @pytest.mark.production_timing
@@ -217,6 +232,8 @@ def a_voter_that_becomes_a_replica_never_sequences(s):
 @scenario(**with_replica(l1_rpc=True))
 def a_replica_follows_an_l1_reorg(s):
     """Its op-node does not notice the reorg by itself."""
+    if s.added_s:  # A chain whose blocks are slower than L1's never reaches the newest L1 origin.
+        s.c.sim_extra.append(f"--l1-block-time-ms={s.c.block_time_ms}")
     lead, replica = begin(s)
     s.wait_moving(20)
     s.c.reorg_l1(2, {replica: -1})
@@ -233,6 +250,7 @@ def a_replica_needs_level_7(s):
     assert len(s.c.wait_sequencer().status()["servers"]) == 3
 
 
+@pytest.mark.block_times(200)  # The stand-in for Go replaces a leader after 3 s without a block.
 @scenario(**{**UNMANAGED, "nodes": 4, "kinds": {**UNMANAGED["kinds"], 3: ReplicaNode}})
 def a_dead_replica_prevents_no_shadow_switch(s):
     """The first block of a takeover does not wait for it either, although the restarted voters never saw its head."""

@@ -18,6 +18,8 @@ from outside import OutsideNode
 
 BY_HAND = ["--raft.auto-rejoin=false"]  # for scenarios in which an emptied node has to stay out
 CAUSE = re.compile(r'(?:cause|reason)="([^"]*)"')
+BLOCK_TIME_MS = 200
+UNSAFE_INTERVAL = "--healthcheck.unsafe-interval="
 SCENARIOS = {}  # name -> Scenario, in the order of their files
 
 
@@ -28,6 +30,15 @@ class Scenario:
     name: str
     play: object
     options: dict
+
+    @property
+    def block_time_ms(self):
+        return self.options.get("block_time_ms", BLOCK_TIME_MS)
+
+    def at_block_time(self, block_time_ms):
+        """Returns a copy with that block time."""
+        added_s = max(0, block_time_ms - self.block_time_ms) / 1000
+        return dataclasses.replace(self, options={**self.options, "block_time_ms": block_time_ms, "added_s": added_s})
 
 
 def scenario(**options):
@@ -85,11 +96,14 @@ class Scene:
 
     With links={…}, consensus traffic crosses the packet network, and each link begins with these arguments of
     wan.Network.set_link. `network` then is that wan.ClusterNetwork. With has_bbr=False, its hosts have only CUBIC.
+
+    added_s is by how much the block time exceeds the one that the scenario was written for. It extends
+    --healthcheck.unsafe-interval, the deadlines of waits, and the recovery time that `cost` allows.
     """
 
-    def __init__(self, bin_dir, name, directory, nodes=3, block_time_ms=200, payload_bytes=2_000, form=True, flags=(),
-                 node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=(),
-                 like=cl.LIKES[0], engine_rpc=False, links=None, has_bbr=True):
+    def __init__(self, bin_dir, name, directory, nodes=3, block_time_ms=BLOCK_TIME_MS, payload_bytes=2_000, form=True,
+                 flags=(), node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=(),
+                 like=cl.LIKES[0], engine_rpc=False, links=None, has_bbr=True, added_s=0):
         self.name = name
         self.c = cl.Cluster(directory, nodes=nodes, bin_dir=bin_dir, block_time_ms=block_time_ms,
                             payload_bytes=payload_bytes, l1_rpc=l1_rpc, sim_extra=sim, like=like)
@@ -98,7 +112,10 @@ class Scene:
         for index, kind in (kinds or {}).items():
             old = self.c.nodes[index]
             self.c.nodes[index] = kind(self.c, index, (old.rpc_port, old.consensus_port, old.node_port, old.el_port))
-        self.flags = list(flags)
+        self.flags, self.added_s = list(flags), added_s
+        if added_s:
+            given = [flag for flag in self.c.nodes[0].command(extra=flags) if flag.startswith(UNSAFE_INTERVAL)][-1]
+            self.flags.append(f"{UNSAFE_INTERVAL}{int(given.removeprefix(UNSAFE_INTERVAL)) + round(2 * added_s)}")
         self.node_flags = {i: list(v) for i, v in (node_flags or {}).items()}
         self.node_sim = {i: list(v) for i, v in (node_sim or {}).items()}
         self.clock_shift_s = clock_shift_s or {}
@@ -311,6 +328,7 @@ class Scene:
     def cost(self, what, fault, recovered, within_s):
         """Runs fault() and recovered(), and asserts that blocks come again within that time. Prints the longest gap
         between acknowledged blocks, keeps it in `costs`, and returns what recovered() returned."""
+        within_s += 2 * self.added_s  # The progress deadline is two block times.
         before_ms, start = wall_ms(), time.monotonic()
         fault()
         answer = recovered()
@@ -346,7 +364,7 @@ class Scene:
 def play(entry, clusters, like=cl.LIKES[0]):
     """Runs one scenario, and raises if the outcome is wrong. `like` counts for a scenario that names no client itself."""
     scene = Scene(clusters.bin_dir, entry.name, clusters.directory(), **{"like": like, **entry.options})
-    with scene.connected(), clusters.managing(scene.c):
+    with scene.connected(), clusters.managing(scene.c), cl.longer_waits(1 + scene.added_s):
         if scene.form:
             scene.begin()
         entry.play(scene)

@@ -1,5 +1,6 @@
 """Nodes that cannot sequence, or not well."""
 import contextlib
+import re
 import signal
 import socket
 import threading
@@ -9,7 +10,7 @@ import pytest
 
 from scene import OutsideNode, cl, scenario, wall_ms
 
-pytestmark = pytest.mark.production_timing
+pytestmark = [pytest.mark.production_timing, pytest.mark.block_times(200, 12_000)]
 
 NO_PEERS = {"peers_connected": 0}
 
@@ -54,7 +55,7 @@ def all_unhealthy_with_peer_count(s):
             s.wait_seen(n, "unhealthy")
 
     s.cost("all nodes lose their peers", fault, lambda: s.leads_for(lead, 12), 25)
-    assert s.c.check_journals()["longest_gap_ms"] < 3000, "blocks stopped"
+    assert s.c.check_journals()["longest_gap_ms"] < s.c.block_time_ms + 2800, "blocks stopped"
     s.cost("the leader dies while all are unhealthy", lead.kill_tree, lambda: s.c.wait_sequencer(20, not_this=lead), 12)
     s.leads_for(s.c.leader(), 3)
 
@@ -118,7 +119,8 @@ def one_missed_block_is_no_failover(s):
     """One block misses its slot, but comes within two block times and an election timeout. The leader keeps leading."""
     s.wait_moving(5)  # the block time is known by then
     with s.no_handover() as lead:
-        s.cost("a block is 1.05 s late", lambda: hold_block(s, lead, 2050), lambda: s.leads_for(lead, 2), 8)
+        s.cost("a block is a block time and 50 ms late", lambda: hold_block(s, lead, 2 * s.c.block_time_ms + 50),
+               lambda: s.leads_for(lead, 2), 8 + s.added_s)
     assert s.costs[-1]["missed_slots"] == 1
 
 
@@ -183,13 +185,14 @@ SLOW_CHECKS = ["--healthcheck.interval=10", "--healthcheck.unsafe-interval=60"]
 
 
 def replaced_in_time(s, what, switch, back=0):
-    """The fault hits one leader after the other. Blocks come again within 3 s."""
-    for after_s in (0, 0.4, 0.8):  # the block
+    """The fault hits one leader after the other. Blocks come again in time, which is 3 s at 1 s blocks."""
+    s.wait_moving(3000 // s.c.block_time_ms)  # the block time is known by then
+    for phase in (0, 0.4, 0.8):  # of a block time
         lead = s.c.wait_sequencer()
         s.wait_moving(1)
-        time.sleep(after_s)
+        time.sleep(phase * s.c.block_time_ms / 1000)
         s.cost(what, lambda n=lead: s.switch(n, **switch), lambda n=lead: s.c.wait_sequencer(20, not_this=n), 8)
-        assert s.costs[-1]["gap_ms"] <= 3000
+        assert s.costs[-1]["gap_ms"] <= cl.single_fault_gap_ms(s.c.block_time_ms)
         s.switch(lead, **dict.fromkeys(switch, back))
         s.wait_ready(lead)
 
@@ -235,11 +238,25 @@ def execution_client_hangs_and_others_paused(s):
 def leader_slow_but_alive(s):
     """The leader's answers are slow, or its blocks are late, but nothing hangs. It keeps leading."""
     lead = s.c.wait_sequencer()
-    s.cost("a block takes two block times", lambda: hold_block(s, lead, 2000), lambda: s.leads_for(lead, 2), 8)
+    s.cost("a block takes two block times", lambda: hold_block(s, lead, 2 * s.c.block_time_ms),
+           lambda: s.leads_for(lead, 2), 8 + s.added_s)
     for what, switch in (("every answer of op-node takes 700 ms", {"rpc_delay_ms": 700}),
-                         ("every commit takes 600 ms longer", {"slow_commit_ms": 600})):
+                         ("every commit takes longer", {"slow_commit_ms": min(600, s.c.block_time_ms * 3 // 5)})):
         s.cost(what, lambda c=switch: s.switch(lead, **c), lambda: s.leads_for(lead, 8), 12)
         s.switch(lead, **dict.fromkeys(switch, 0))
+
+
+@pytest.mark.nightly
+@scenario()
+def slow_answers_are_no_lost_blocks(s):
+    """On all nodes, first op-node's answers and then the execution client's are several block times late."""
+    s.wait_moving(5)
+    with s.no_handover():
+        for switch, delay_ms in (("rpc_delay_ms", 600), ("el_delay_ms", 600), ("el_delay_ms", 1500)):
+            s.switch_all(**{switch: delay_ms})
+            time.sleep(8)
+            s.switch_all(**{switch: 0})
+    assert not [n.name for n in s.c.nodes if re.search("has lost blocks|cannot connect to the execution", n.log_text())]
 
 
 @pytest.mark.other_clients("follow", "elsync", "kona", "base")
@@ -254,7 +271,7 @@ def op_node_that_is_not_ours_dies(s):
         lead = s.c.wait_sequencer()
         time.sleep(2.5)
         s.cost("the leader's op-node is killed", lead.stop_op_node, lambda n=lead: s.c.wait_sequencer(20, not_this=n), 10)
-        assert s.costs[-1]["gap_ms"] <= 450
+        assert s.costs[-1]["gap_ms"] <= s.c.block_time_ms + 250
         lead.start_op_node("--sequencer.stopped")
         s.wait_ready(*s.c.nodes)
     # One that has just begun is given two checks to be slow in, but not to be dead.
@@ -265,7 +282,7 @@ def op_node_that_is_not_ours_dies(s):
     time.sleep(0.3)
     s.cost("the leader's op-node is killed right after its start", lead.stop_op_node,
            lambda: s.c.wait_sequencer(20, not_this=lead), 10)
-    assert s.costs[-1]["gap_ms"] < 1000
+    assert s.costs[-1]["gap_ms"] < s.c.block_time_ms + 800
 
 
 class Door:
@@ -322,7 +339,7 @@ def execution_client_dies(s):
         doors[lead].shut()
 
     s.cost("the leader's execution client dies", die, lambda: s.c.wait_sequencer(20, not_this=lead), 10)
-    assert s.costs[-1]["gap_ms"] < 2000
+    assert s.costs[-1]["gap_ms"] < s.c.block_time_ms + 1800
     assert lead.status()["health_reason"] == "el_gone"
     doors[lead] = Door(int(s.node_flags[lead.index][0].rsplit(":", 1)[1]), lead.el_port)
     s.switch(lead, freeze_head=0)
@@ -446,7 +463,7 @@ def clock_an_hour_behind(s):
 def clocks_hours_apart(s):
     """The clocks of all three machines differ by an hour. The chain goes on, and leadership can move."""
     s.wait_ready(*s.c.nodes)
-    s.quiet("three clocks an hour apart", 5, 3000)
+    s.quiet("three clocks an hour apart", 5, s.c.block_time_ms + 2800)
     for _ in range(3):
         lead = s.c.wait_sequencer()
         target = s.c.nodes[(lead.index + 1) % 3]
@@ -455,6 +472,7 @@ def clocks_hours_apart(s):
         s.leads_for(target, 1.5)
 
 
+@pytest.mark.block_times()
 @scenario()
 def execution_client_hangs_at_fast_blocks(s):
     """The leader's execution client answers nothing any more, but its op-node does. Another node leads."""
@@ -465,6 +483,7 @@ def execution_client_hangs_at_fast_blocks(s):
     s.wait_caught_up(lead)
 
 
+@pytest.mark.block_times()
 @scenario()
 def execution_client_loses_blocks_at_fast_blocks(s):
     """The leader's execution client loses its newest 8 blocks, and its op-node notices that 5 s later. The chain goes on
