@@ -6,6 +6,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 /* At most this much is copied in one loop iteration, because a commit may be waiting. */
 #define STEP_BYTES ((size_t)512 << 10)
@@ -13,6 +14,11 @@
  * alternative, which is to transfer leadership to a member that has them. */
 #define SOFT_DEADLINE_MAX_NS UINT64_C(500000000)
 #define RETRY_NS UINT64_C(5000000)
+/* The most disk reads that an export queues. The storage's queue also serves the other members. */
+#define READS_MAX 16
+/* A batch that nobody has asked for is dropped after this time, which is longer than the replay of one batch may take.
+ */
+#define NEXT_BATCH_KEEP_MS (LIMIT_START_MS + EXPORT_BLOCKS_MAX * LIMIT_POST_MS + LIMIT_RESPONSE_MS)
 
 static void send_error(struct core *core, uint64_t request_id, int rc)
 {
@@ -45,6 +51,71 @@ static void reply(struct core *core, struct payload_export *job, int rc)
     free_job(job);
 }
 
+/* ---- the next batch ---- */
+
+static struct payload_export *next_batch(struct exports *exports)
+{
+    return &exports->jobs[EXPORTS_IN_FLIGHT_MAX];
+}
+
+/* Starts to copy the batch that follows `done`, whose request had asked for the blocks up to `head`. */
+static void prepare_next_batch(struct core *core, struct exports *exports, const struct payload_export *done,
+                               const struct block_id *head, uint64_t now_ns)
+{
+    struct payload_export *next = next_batch(exports);
+    if (next->state != EXPORT_FREE)
+        free_job(next);
+    const int fd = retained_has_number(core, done->block.number) ? fd_make_memfd("op-conductor-export", 0) : -1;
+    if (fd >= 0)
+        *next = (struct payload_export){.wait.deadline_ns = now_ns + NEXT_BATCH_KEEP_MS * MS_NS,
+                                        .state = EXPORT_COPYING,
+                                        .result.head = *head,
+                                        .soft_deadline_ns = UINT64_MAX,
+                                        .fd = fd,
+                                        .block.number = done->block.number};
+}
+
+/* Lets `job` continue the next batch, if that begins with the block that `job` needs first. Both heads are on the
+ * chain, and the batch's is not the higher one, so each of its blocks leads to the head of `job`. */
+static bool take_next_batch(struct core *core, struct exports *exports, struct payload_export *job, uint64_t first)
+{
+    struct payload_export *next = next_batch(exports);
+    if (next->state == EXPORT_FREE || next->block.number - next->result.record_count != first ||
+        next->result.head.number > job->result.head.number ||
+        !block_index_has(state_block_index(core->state), &next->result.head))
+        return false;
+    fd_close(&job->fd);
+    job->state = next->state == EXPORT_READING ? EXPORT_READING : EXPORT_COPYING;
+    job->result.record_count = next->result.record_count;
+    job->result.total_bytes = next->result.total_bytes;
+    job->fd = next->fd;
+    job->block = next->block;
+    job->last = next->last;
+    job->entry = next->entry;
+    job->copied_bytes = next->copied_bytes;
+    job->queued_end = next->queued_end;
+    *next = (struct payload_export){.fd = -1};
+    return true;
+}
+
+/* Ends the copying, with the error `rc` unless that is 0. */
+static void finish(struct core *core, struct exports *exports, struct payload_export *job, int rc, uint64_t now_ns)
+{
+    const struct block_id head = job->result.head;
+    if (job != next_batch(exports)) {
+        reply(core, job, rc);
+        if (rc == 0 && job->result.is_partial != 0)
+            prepare_next_batch(core, exports, job, &head, now_ns);
+    } else if (rc == 0) {
+        job->state = EXPORT_PREPARED;
+        job->next_step_ns = job->wait.deadline_ns;
+    } else {
+        free_job(job);
+    }
+}
+
+/* ---- copying ---- */
+
 /* Chooses the first block to export, which is normally the one after op-node's head. If this node lacks that payload
  * and cannot fetch it from a peer in time, the export starts at the window instead. op-node's execution client may be
  * able to sync the blocks in between. Returns 1 if there is nothing to export, 0 if work remains, or a negative error
@@ -71,6 +142,8 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     }
     if (number > head->number)
         return 1;
+    if (take_next_batch(core, exports, job, number))
+        return 0;
     if (job->fd < 0)
         job->fd = fd_make_memfd("op-conductor-export", 0);
     job->block.number = number;
@@ -78,7 +151,8 @@ static int choose_first_block(struct core *core, struct exports *exports, struct
     return job->fd < 0 ? job->fd : 0;
 }
 
-/* The next three functions return this when the export is complete, 0 if work remains, or a negative error code. */
+/* on_missing_payload and copy_payloads return this when the export is complete, 0 if work remains, or a negative error
+ * code. */
 #define COPY_FINISHED 1
 
 /* Handles a payload that cannot be read. If the export has already copied some payloads, it ends with those. Otherwise
@@ -87,12 +161,15 @@ static int on_missing_payload(struct exports *exports, struct payload_export *jo
 {
     retained_note_missing(&exports->backfill->retained, job->block.number);
     job->state = EXPORT_CHOOSING;
+    job->queued_end = 0;
     job->next_step_ns = now_ns + RETRY_NS;
+    if (job == next_batch(exports))
+        return OC_EUNKNOWN;
     return job->result.record_count > 0 ? COPY_FINISHED : 0;
 }
 
 /* Appends up to *left bytes of the current payload record to the memfd. Each record is preceded by its length. */
-static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
+static int copy_part(struct payload_export *job, size_t *left)
 {
     uint64_t len = proposal_entry_record_len(job->entry);
     size_t part = min_u64(len - job->copied_bytes, *left);
@@ -110,29 +187,68 @@ static int copy_part(struct payload_export *job, size_t *left, uint64_t now_ns)
     job->block.number++;
     job->result.record_count++;
     job->result.total_bytes += sizeof len + len;
-    bool is_full = job->result.record_count >= EXPORT_BLOCKS_MAX || job->result.total_bytes >= EXPORT_BYTES_MAX ||
-                   now_ns >= job->soft_deadline_ns;
-    if (job->last.number == job->result.head.number || (is_full && !job->has_gap))
-        return COPY_FINISHED;
     return 0;
+}
+
+static bool is_complete(const struct payload_export *job, uint64_t now_ns)
+{
+    const bool is_full = job->result.record_count >= EXPORT_BLOCKS_MAX || job->result.total_bytes >= EXPORT_BYTES_MAX ||
+                         now_ns >= job->soft_deadline_ns;
+    return job->entry == NULL && job->result.record_count > 0 &&
+           (job->last.number == job->result.head.number || (is_full && !job->has_gap));
+}
+
+/* Queues the disk reads of the blocks after the current one, so that the disk does not wait for the event loop after
+ * each. A payload is dropped if it arrives while an earlier one is still being copied, so the blocks so far must have
+ * been small enough for one step each. */
+static void read_ahead(struct core *core, struct payload_export *job)
+{
+    const uint64_t count = job->result.record_count;
+    if (count == 0 || job->result.total_bytes / count > STEP_BYTES / 2 ||
+        job->queued_end > job->block.number + READS_MAX / 2)
+        return;
+    const uint64_t end = job->block.number + min_u64(READS_MAX, saturating_sub(EXPORT_BLOCKS_MAX, count));
+    for (struct block_id block; job->queued_end < end && job->queued_end <= job->result.head.number;
+         job->queued_end++) {
+        struct entry *e = NULL;
+        const bool is_queued =
+            retained_find_block_id(core, job->queued_end, &block) && retained_read(core, &block, &e) == 0;
+        entry_unref(e);
+        if (!is_queued)
+            return;
+    }
+}
+
+/* Gets the entry of the current block, and returns what retained_read does. */
+static int read_block(struct core *core, struct payload_export *job)
+{
+    if (!retained_find_block_id(core, job->block.number, &job->block))
+        return OC_EUNKNOWN;
+    const int rc = job->block.number < job->queued_end ? 0 : retained_read(core, &job->block, &job->entry);
+    if (rc == 0) {
+        job->state = EXPORT_READING;
+        job->queued_end = max_u64(job->queued_end, job->block.number + 1);
+        read_ahead(core, job);
+    }
+    return rc;
 }
 
 static int copy_payloads(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
 {
     int rc = 0;
-    for (size_t left = STEP_BYTES; rc == 0 && left > 0;) {
+    for (size_t left = STEP_BYTES; rc == 0 && left > 0 && !is_complete(job, now_ns);) {
         if (job->entry == NULL) {
-            rc = retained_find_block_id(core, job->block.number, &job->block)
-                     ? retained_read(core, &job->block, &job->entry)
-                     : OC_EUNKNOWN;
-            if (rc == 0)
-                job->state = EXPORT_READING;
+            rc = read_block(core, job);
+            if (rc == OC_EFULL) { /* The reads for other members or exports fill the storage's queue. */
+                job->next_step_ns = now_ns + RETRY_NS;
+                return 0;
+            }
             if (rc <= 0)
                 return rc == OC_EUNKNOWN ? on_missing_payload(exports, job, now_ns) : rc;
         }
-        rc = copy_part(job, &left, now_ns);
+        rc = copy_part(job, &left);
     }
-    return rc;
+    return rc == 0 && is_complete(job, now_ns) ? COPY_FINISHED : rc;
 }
 
 static void run_step(struct core *core, struct exports *exports, struct payload_export *job, uint64_t now_ns)
@@ -146,7 +262,7 @@ static void run_step(struct core *core, struct exports *exports, struct payload_
     if (rc == 0 && job->state == EXPORT_COPYING)
         rc = copy_payloads(core, exports, job, now_ns);
     if (rc != 0)
-        reply(core, job, rc < 0 ? rc : 0);
+        finish(core, exports, job, rc < 0 ? rc : 0, now_ns);
     else if (job->state == EXPORT_READING)
         job->next_step_ns = job->wait.deadline_ns;
 }
@@ -175,9 +291,9 @@ static void on_barrier(struct core *core, struct log_wait *w, int rc)
 
 void export_tick(struct core *core, struct exports *exports, uint64_t now_ns)
 {
-    for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++) {
+    for (struct payload_export *job = exports->jobs; job <= next_batch(exports); job++) {
         if (job->state != EXPORT_FREE && now_ns >= job->wait.deadline_ns)
-            reply(core, job, OC_EDEADLINE);
+            finish(core, exports, job, OC_EDEADLINE, now_ns);
         else if (job->state == EXPORT_COPYING || (job->state == EXPORT_CHOOSING && now_ns >= job->next_step_ns))
             run_step(core, exports, job, now_ns);
     }
@@ -186,7 +302,7 @@ void export_tick(struct core *core, struct exports *exports, uint64_t now_ns)
 uint64_t export_deadline_ns(const struct exports *exports)
 {
     uint64_t deadline = UINT64_MAX;
-    for (unsigned i = 0; i < EXPORTS_IN_FLIGHT_MAX; i++)
+    for (unsigned i = 0; i <= EXPORTS_IN_FLIGHT_MAX; i++)
         if (exports->jobs[i].state != EXPORT_FREE && exports->jobs[i].next_step_ns < deadline)
             deadline = exports->jobs[i].next_step_ns;
     return deadline;
@@ -293,22 +409,29 @@ void export_on_disk_read(struct core *core, struct exports *exports, const struc
             const bool is_valid = read->is_discarded || block_index_history_has(state_block_index(core->state), block);
             send_payload(core, read, is_valid ? e : NULL, OC_EUNKNOWN);
         }
-    for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++) {
-        if (job->state != EXPORT_READING || !block_id_equal(&job->block, block))
+    for (struct payload_export *job = exports->jobs; job <= next_batch(exports); job++) {
+        if (job->state != EXPORT_READING || !block_id_equal(&job->block, block)) {
+            const bool has_copy =
+                block->number < job->block.number || (block->number == job->block.number && job->entry != NULL);
+            if (!has_copy) /* The payload has come too early, and must be read again. */
+                job->queued_end = min_u64(job->queued_end, block->number);
             continue;
+        }
         if (e != NULL) {
             job->state = EXPORT_COPYING;
             job->entry = entry_ref(e);
             run_step(core, exports, job, now_ns);
         } else if (on_missing_payload(exports, job, now_ns) != 0) {
-            reply(core, job, block_index_has(state_block_index(core->state), &job->result.head) ? 0 : OC_ESTALE);
+            const bool is_usable =
+                job != next_batch(exports) && block_index_has(state_block_index(core->state), &job->result.head);
+            finish(core, exports, job, is_usable ? 0 : OC_ESTALE, now_ns);
         }
     }
 }
 
 void export_close(struct exports *exports)
 {
-    for (struct payload_export *job = exports->jobs; job < exports->jobs + EXPORTS_IN_FLIGHT_MAX; job++)
+    for (struct payload_export *job = exports->jobs; job <= next_batch(exports); job++)
         if (job->state != EXPORT_FREE)
             free_job(job);
 }

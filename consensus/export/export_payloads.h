@@ -1,5 +1,8 @@
 /* Copies retained payloads into sealed memfds for other processes. MSG_EXPORT asks for the consensus head and the next
- * batch of payloads to replay to op-node. MSG_PAYLOAD_GET asks for one payload for an RPC client. */
+ * batch of payloads to replay to op-node. MSG_PAYLOAD_GET asks for one payload for an RPC client.
+ *
+ * The supervisor asks for a batch only when op-node has imported the previous one. So that op-node does not wait for
+ * the disk each time, the next batch is copied meanwhile, and the request that needs it takes it over. */
 #ifndef OC_CONSENSUS_EXPORT_EXPORT_PAYLOADS_H
 #define OC_CONSENSUS_EXPORT_EXPORT_PAYLOADS_H
 
@@ -19,7 +22,7 @@ struct payload_export {
      * because on_barrier casts its address. */
     struct log_wait wait;
     /* How far the export has got since `wait` ended. Copying may take many loop iterations. */
-    enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING } state;
+    enum { EXPORT_FREE, EXPORT_CHOOSING, EXPORT_COPYING, EXPORT_READING, EXPORT_PREPARED } state;
     struct msg_export request;
     struct msg_export_result result;
     uint64_t next_step_ns;
@@ -31,6 +34,7 @@ struct payload_export {
     struct block_id block, last; /* The block being copied, and the last block that was copied completely. */
     struct entry *entry;         /* The entry of `block`, or NULL until it has been read. */
     size_t copied_bytes;
+    uint64_t queued_end; /* The disk reads of the blocks from `block` to just below this number are under way. */
 };
 
 /* A MSG_PAYLOAD_GET request whose payload is being read from disk. */
@@ -42,7 +46,8 @@ struct payload_read {
 
 struct exports {
     struct backfill *backfill; /* The source of the payloads. */
-    struct payload_export jobs[EXPORTS_IN_FLIGHT_MAX];
+    /* The last job is the next batch, which nobody has requested yet. Only that job is ever EXPORT_PREPARED. */
+    struct payload_export jobs[EXPORTS_IN_FLIGHT_MAX + 1];
     struct payload_read reads[EXPORTS_IN_FLIGHT_MAX];
 };
 

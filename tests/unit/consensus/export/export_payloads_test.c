@@ -80,6 +80,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
+    export_close(&node.exports);
     state_free(node.core.state);
     return 0;
 }
@@ -88,7 +89,7 @@ static int teardown(void **state)
 static unsigned finish(void)
 {
     unsigned turns = 1;
-    for (; export_deadline_ns(&node.exports) != UINT64_MAX; turns++)
+    for (; node.exports.jobs[0].state != EXPORT_FREE; turns++)
         export_tick(&node.core, &node.exports, 0);
     return turns;
 }
