@@ -85,20 +85,25 @@ int ctl_flush(void)
 
 void ctl_print_json_text(const char *json)
 {
+    const char *unprinted = json;
     for (const char *at = json, *end = json + strlen(json); at < end;) {
         /* Escape the control characters from U+007F upwards, so that they cannot affect the terminal. They occur only
          * inside JSON strings, where an escape is valid. Those below U+0020 are printed unchanged, because in valid
          * JSON they can only be white space between tokens. */
+        if ((unsigned char)*at < 0x7f) {
+            at++;
+            continue;
+        }
         int32_t code;
         const size_t len = utf8_decode(at, (size_t)(end - at), &code);
-        if (code >= 0x20 && control_char_length(at, len) > 0)
+        if (code >= 0x20 && control_char_length(at, len) > 0) {
+            (void)fwrite(unprinted, 1, (size_t)(at - unprinted), stdout);
             printf("\\u%04x", (unsigned)code);
-        else
-            for (size_t i = 0; i < len; i++)
-                (void)putchar(at[i]);
+            unprinted = at + len;
+        }
         at += len;
     }
-    printf("\n");
+    (void)puts(unprinted);
 }
 
 static void print_json(const cJSON *value, bool is_compact)
