@@ -5,18 +5,6 @@
 
 #include <unistd.h>
 
-static int run_call(FILE *err, struct call *call, cJSON **ret_result)
-{
-    call_all(call, 1);
-    if (call->failure == CALL_SUCCEEDED)
-        *ret_result = call->result;
-    else if (err != NULL)
-        fprintf(err, "conductorctl: %s\n", call->problem);
-    if (call->needs_token && err != NULL)
-        ctl_hint_secret(err);
-    return call_exit_code(call);
-}
-
 int ctl_call(FILE *err, const char *rpc, const char *method, const char *params, cJSON **ret_result)
 {
     return ctl_call_within(err, rpc, method, params, CALL_TIMEOUT_LONG_MS, ret_result);
@@ -26,7 +14,7 @@ int ctl_call_within(FILE *err, const char *rpc, const char *method, const char *
                     cJSON **ret_result)
 {
     struct call call = {.rpc = rpc, .method = method, .params = params, .timeout_ms = timeout_ms};
-    return run_call(err, &call, ret_result);
+    return call_ask(err, NULL, &call, ret_result);
 }
 
 int ctl_ask(FILE *err, const struct ctl_request *req, const char *method, const char *params, cJSON **ret_result)
@@ -39,7 +27,7 @@ int ctl_ask_within(FILE *err, const struct ctl_request *req, const char *method,
 {
     struct call call = {
         .rpc = req->rpc, .member = req->node, .method = method, .params = params, .timeout_ms = timeout_ms};
-    const int code = run_call(err, &call, ret_result);
+    const int code = call_ask(err, NULL, &call, ret_result);
     const bool wants_leader_hint = req->is_for_leader || req->run == NULL;
     if (err != NULL && route_was_stale(&call) && wants_leader_hint)
         ctl_hint_leader(req);

@@ -233,15 +233,17 @@ static void on_reply(void *ctx, struct outbound_reply *reply)
         read_answer(t->call, reply);
 }
 
-/* Each call of this function creates a new HTTP client, so that no connection is reused. If a reused connection broke,
- * libcurl would silently send a command a second time. */
-void call_all(struct call *calls, unsigned count)
+struct outbound *call_new_client(void)
 {
     static const struct outbound_options options = {
         .reply_max_bytes = ANSWER_MAX_BYTES, .connect_timeout_ms = CONNECT_TIMEOUT_MS, .uses_proxy_variables = true};
     uv_loop_t *loop = uv_default_loop();
-    struct pending_call *pending = calloc(count + 1, sizeof *pending);
-    struct outbound *client = loop != NULL && pending != NULL ? outbound_new(loop, &options) : NULL;
+    return loop != NULL ? outbound_new(loop, &options) : NULL;
+}
+
+static void run_calls(struct outbound *client, struct call *calls, unsigned count)
+{
+    struct pending_call *pending = client != NULL ? calloc(count + 1, sizeof *pending) : NULL;
     for (unsigned i = 0; i < count; i++) {
         if (calls[i].method == NULL)
             continue;
@@ -250,15 +252,38 @@ void call_all(struct call *calls, unsigned count)
         calls[i].needs_token = false;
         /* This outcome remains if the call cannot be started. */
         fail(&calls[i], CALL_NO_CONDUCTOR, "out of memory or file descriptors");
-        if (client == NULL)
+        if (pending == NULL)
             continue;
         pending[i] = (struct pending_call){.client = client, .call = &calls[i]};
         begin(&pending[i]);
     }
-    if (client != NULL)
-        uv_run(loop, UV_RUN_DEFAULT);
-    outbound_free(client);
+    if (pending != NULL)
+        uv_run(uv_default_loop(), UV_RUN_DEFAULT);
     free(pending);
+}
+
+/* Each call of this function creates a new HTTP client, so that no connection is reused. If a reused connection broke,
+ * libcurl would silently send a command a second time. */
+void call_all(struct call *calls, unsigned count)
+{
+    struct outbound *client = call_new_client();
+    run_calls(client, calls, count);
+    outbound_free(client);
+}
+
+int call_ask(FILE *err, struct outbound *client, struct call *call, cJSON **ret_result)
+{
+    if (client != NULL)
+        run_calls(client, call, 1);
+    else
+        call_all(call, 1);
+    if (call->failure == CALL_SUCCEEDED)
+        *ret_result = call->result;
+    else if (err != NULL)
+        fprintf(err, "conductorctl: %s\n", call->problem);
+    if (call->needs_token && err != NULL)
+        ctl_hint_secret(err);
+    return call_exit_code(call);
 }
 
 const char *call_cause(const struct call *call)

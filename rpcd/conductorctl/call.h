@@ -6,6 +6,7 @@
 
 #include <cjson/cJSON.h>
 #include <stdbool.h>
+#include <stdio.h>
 
 /* A timeout that is longer than rpcd's own timeout for any method. */
 #define CALL_TIMEOUT_LONG_MS 40000L
@@ -20,6 +21,8 @@ enum call_failure {
     CALL_UNKNOWN_METHOD, /* The server is another program, or runs an earlier release. */
     CALL_NOT_REACHED,    /* `member` did not answer, but it may have received the call. */
 };
+
+struct outbound;
 
 struct call {
     const char *rpc;
@@ -37,6 +40,11 @@ struct call {
 
 /* Makes the calls concurrently, so that a hung member delays no other call, and returns when all have ended. */
 void call_all(struct call *calls, unsigned count);
+/* Returns an HTTP client for call_ask, or NULL if out of memory. The caller frees it with outbound_free. */
+struct outbound *call_new_client(void);
+/* Makes one call, prints the reason of a failure to `err` unless that is NULL, and returns the exit code. `client` is
+ * NULL, or keeps its connection for a series of calls. Those must be reads, because they may be sent twice. */
+int call_ask(FILE *err, struct outbound *client, struct call *call, cJSON **ret_result);
 /* Returns call->problem without its "refused: " prefix. */
 const char *call_cause(const struct call *call);
 /* Returns whether the call has failed without a decision of the conductor, which may therefore still carry it out. */
