@@ -1,9 +1,10 @@
 /* Commits blocks to a conductor, one after the other over one connection. For each it prints how many microseconds
  * passed from the first byte sent to the whole answer, and the wall clock at the end in milliseconds.
  *
- *   commit_load [ADDRESS:]PORT json|ssz BYTES COUNT GAP_MS NUMBER HASH
+ *   commit_load [ADDRESS:]PORT json|ssz|post BYTES COUNT GAP_MS NUMBER HASH
  *
- * NUMBER and HASH are those of the present head. The last line is "head NUMBER HASH" of the new one.
+ * NUMBER and HASH are those of the present head. The last line is "head NUMBER HASH" of the new one. With "post", the
+ * port is an op-node's, which gets the blocks as in a replay.
  */
 #include "shared/base/clock.h"
 #include "shared/payload/json.h"
@@ -24,7 +25,7 @@
 #include <unistd.h>
 
 #define WAIT_SECONDS 20
-#define RPC_START "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"conductor_commitUnsafePayload\",\"params\":["
+#define RPC_START(method) "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"" method "\",\"params\":["
 #define RPC_END "]}"
 
 struct request {
@@ -77,8 +78,9 @@ static int send_all(int fd, const void *data, size_t len, int flags)
     return 0;
 }
 
-static int make_request(const struct block *b, int is_ssz, struct request *ret)
+static int make_request(const struct block *b, const char *kind, struct request *ret)
 {
+    const bool is_ssz = strcmp(kind, "ssz") == 0;
     struct payload_view view;
     if (payload_view_parse(b->record, b->len, &view) != 0)
         return -1;
@@ -88,7 +90,8 @@ static int make_request(const struct block *b, int is_ssz, struct request *ret)
         if (ret->json == NULL)
             return -1;
         ret->body = ret->json;
-        ret->before = RPC_START;
+        ret->before = strcmp(kind, "post") == 0 ? RPC_START("admin_postUnsafePayload")
+                                                : RPC_START("conductor_commitUnsafePayload");
         ret->after = RPC_END;
     }
     ret->head_len = (size_t)snprintf(
@@ -141,10 +144,9 @@ int main(int argc, char **argv)
     struct l1 l1 = {.block_time_ms = 3000, .fd = -1};
     char text[HASH_TEXT_BYTES];
     if (argc != 8) {
-        fprintf(stderr, "commit_load [ADDRESS:]PORT json|ssz BYTES COUNT GAP_MS NUMBER HASH\n");
+        fprintf(stderr, "commit_load [ADDRESS:]PORT json|ssz|post BYTES COUNT GAP_MS NUMBER HASH\n");
         return 2;
     }
-    int is_ssz = strcmp(argv[2], "ssz") == 0;
     uint32_t bytes = (uint32_t)strtoul(argv[3], NULL, 10);
     unsigned long count = strtoul(argv[4], NULL, 10), gap_ms = strtoul(argv[5], NULL, 10);
     uint64_t seed = clock_mono_ns();
@@ -163,7 +165,7 @@ int main(int argc, char **argv)
         uint64_t now = clock_wall_ms();
         struct block_plan plan = {
             .payload_bytes = bytes, .fork = FORK_ISTHMUS, .l1 = l1_next_origin(&l1, i > 0 ? &head : NULL, now, 0, now)};
-        if (block_build(&head, now, &plan, &seed, &b) != 0 || make_request(&b, is_ssz, &r) != 0) {
+        if (block_build(&head, now, &plan, &seed, &b) != 0 || make_request(&b, argv[2], &r) != 0) {
             fprintf(stderr, "commit_load: cannot build a block\n");
             return 1;
         }

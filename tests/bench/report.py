@@ -8,6 +8,7 @@ import subprocess
 
 import encryption
 import kept
+import replay
 from tools import SIZES, STAGES
 
 # Name, figure, limit: the figure must not be above the limit, or with ">" not below it.
@@ -79,7 +80,7 @@ def verdicts(figures):
         low, high = figures.spread(trials if trials in figures.values else figure)
         rows.append((name, f"{value:.4g} {figures.units[figure]}", f"{sign}= {limit:g}", "met" if met else "MISSED",
                      f"{low:.4g} - {high:.4g}"))
-    return rows + kept.verdicts(figures)
+    return rows + kept.verdicts(figures) + replay.verdicts(figures)
 
 
 def table(head, rows):
