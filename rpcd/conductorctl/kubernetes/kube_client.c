@@ -129,11 +129,25 @@ int kube_call(struct kube_client *c, const char *method, const char *group, cons
     return status == 0 ? -EIO : parse_response(c, status, ret);
 }
 
-const char *kube_probe(struct kube_client *c, const char *address, unsigned port, const char *path)
+static void on_probe_reply(void *ctx, struct outbound_reply *reply)
+{
+    char **body = ctx;
+    *body = reply->body;
+    reply->body = NULL;
+}
+
+void kube_start_probe(struct kube_client *c, const char *address, unsigned port, const char *path, char **body)
 {
     char origin[128], url[256];
     format_origin(origin, sizeof origin, "http", address, port);
     snprintf(url, sizeof url, "%s%s", origin, path);
-    (void)perform(c, &(struct outbound_request){.url = url, .timeout_ms = PROBE_TIMEOUT_MS}, NULL);
-    return c->reply.body != NULL ? c->reply.body : "";
+    free(*body);
+    *body = NULL;
+    (void)outbound_start(c->outbound, &(struct outbound_request){.url = url, .timeout_ms = PROBE_TIMEOUT_MS},
+                         on_probe_reply, body, NULL);
+}
+
+void kube_await_probes(void)
+{
+    uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 }

@@ -24,8 +24,9 @@ void kube_close(struct kube_client *c);
  * 403, -ENOENT for 404, -EAGAIN for 409 (a failed precondition), or another negative error code. */
 int kube_call(struct kube_client *c, const char *method, const char *group, const char *path, const char *body,
               cJSON **ret);
-/* Sends an HTTP GET request to a pod. Returns the response body whatever the status, or "" if there is none. The result
- * is valid until the next request. */
-const char *kube_probe(struct kube_client *c, const char *address, unsigned port, const char *path);
+/* Starts an HTTP GET request to a pod, and frees *body. After kube_await_probes, *body is the response body whatever
+ * the status, or NULL if there is none. The caller frees it. */
+void kube_start_probe(struct kube_client *c, const char *address, unsigned port, const char *path, char **body);
+void kube_await_probes(void);
 
 #endif

@@ -65,13 +65,17 @@ static const char *find_address(const struct rollout_pod *pod, const cJSON *stat
 
 struct probe {
     const char *address; /* NULL if there is no conductor to ask. */
-    char ready[64];
+    char *ready, *metrics;
 };
 
-static void ask_ready(struct kube_client *c, struct rollout_pod *pod, struct probe *probe)
+/* All pods are asked at once, because each pod on a failed machine takes a whole timeout. */
+static void await_answers(struct rollout_pod *pods, const struct probe *probes)
 {
-    snprintf(probe->ready, sizeof probe->ready, "%s", kube_probe(c, probe->address, RPC_PORT, "/ready"));
-    rollout_classify(pod, probe->ready, "");
+    kube_await_probes();
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++)
+        if (probes[i].address != NULL)
+            rollout_classify(&pods[i], probes[i].ready != NULL ? probes[i].ready : "",
+                             probes[i].metrics != NULL ? probes[i].metrics : "");
 }
 
 static bool contradicts_kubernetes(const struct rollout_pod *pod, const struct probe *probe)
@@ -85,24 +89,32 @@ static bool contradicts_kubernetes(const struct rollout_pod *pod, const struct p
 static bool probe_pods(struct kube_client *c, struct rollout_pod *pods, struct probe *probes)
 {
     bool needs_retry = false, has_answer = false;
-    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++) {
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++)
         if (probes[i].address != NULL)
-            ask_ready(c, &pods[i], &probes[i]);
+            kube_start_probe(c, probes[i].address, RPC_PORT, "/ready", &probes[i].ready);
+    await_answers(pods, probes);
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++)
         if (contradicts_kubernetes(&pods[i], &probes[i]))
             needs_retry = true;
-    }
     /* If Kubernetes still considers a pod ready, ask its conductor once more. A leadership transfer may have made it
      * unready for just a moment. All pods share one delay: if they become unready together during an update, the hold
      * must be in place within the 2 s that kubelet needs to notice, or Kubernetes 1.37 deletes them. */
     if (needs_retry)
         ctl_sleep_ms(RETRY_MS);
-    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++) {
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++)
         if (contradicts_kubernetes(&pods[i], &probes[i]))
-            ask_ready(c, &pods[i], &probes[i]);
+            kube_start_probe(c, probes[i].address, RPC_PORT, "/ready", &probes[i].ready);
+    await_answers(pods, probes);
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++) {
         if (probes[i].address == NULL || pods[i].state == POD_UNREACHABLE)
             continue;
-        rollout_classify(&pods[i], probes[i].ready, kube_probe(c, probes[i].address, METRICS_PORT, "/metrics"));
+        kube_start_probe(c, probes[i].address, METRICS_PORT, "/metrics", &probes[i].metrics);
         has_answer = true;
+    }
+    await_answers(pods, probes);
+    for (unsigned i = 0; i < ROLLOUT_PODS_MAX; i++) {
+        free(probes[i].ready);
+        free(probes[i].metrics);
     }
     return has_answer;
 }
