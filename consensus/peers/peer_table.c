@@ -306,7 +306,9 @@ void peers_set_status_report(struct peers *p, const struct msg_status_report *re
                      memcmp(&p->report.report.split_brain, &report->split_brain, sizeof report->split_brain) != 0 ||
                      p->report.report.incident.transfer.reason != report->incident.transfer.reason ||
                      memcmp(&p->report.report, report, offsetof(struct msg_status_report, wall_ms)) != 0;
+    /* The passing of time is no change, because the receiver adds the report's own age to these two fields. */
     p->report.report.wall_ms = report->wall_ms;
+    p->report.report.incident.age_ms = report->incident.age_ms;
     if (memcmp(&p->report.report, report, sizeof *report) != 0)
         p->next_report_ms = min_u64(p->next_report_ms, p->last_report_due_ms + REPORT_PERIOD_MS);
     p->report.valid = true;

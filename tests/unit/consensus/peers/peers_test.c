@@ -142,8 +142,9 @@ static unsigned count_records(bool changes)
     unsigned sent = 0;
     side_open(&a, "a", 1, 1, 0);
     for (uint64_t now_ms = start_ms; now_ms < start_ms + 9900; now_ms += 50) {
-        peers_set_status_report(a.peers,
-                                &(struct msg_status_report){.wall_ms = now_ms, .disk_ms = changes ? now_ms : 0});
+        peers_set_status_report(
+            a.peers,
+            &(struct msg_status_report){.wall_ms = now_ms, .incident.age_ms = now_ms, .disk_ms = changes ? now_ms : 0});
         const uint64_t due_ms = peers_deadline_ms(a.peers);
         peers_tick(a.peers, now_ms);
         sent += peers_deadline_ms(a.peers) != due_ms;
