@@ -98,6 +98,8 @@ static bool el_lacks_blocks(const struct replay_input *c)
         return false;
     if (has_quirk(c, QUIRK_ACCEPTS_ANY_BLOCK))
         return latest->number <= c->own.number && !block_id_equal(latest, &c->own);
+    if (c->cmd->needs_blocks != 0 && c->has_engine) /* The health checks have confirmed a loss. */
+        return latest->number < c->own.number;
     /* op-node may report a block just before its execution client does, so a lead of one block is normal. Only a lead
      * of two or more shows that blocks are missing. */
     return latest->number + 1 < c->own.number;

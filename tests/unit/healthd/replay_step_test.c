@@ -155,6 +155,7 @@ static void a_client_that_only_goes_forwards(void **state)
         /* The execution client lacks blocks. */
         {"no start", 100, 98, 0, 0, STARTS, REPLAY_FAIL, NODE_GAP},
         {"the Engine API fills it", 100, 98, 0, 0, STARTS | ENGINE, REPLAY_IMPORT, 99},
+        {"also one block that is known to be lost", 98, 97, 0, 0, NEEDS | ENGINE, REPLAY_IMPORT, 98},
         {"also below gossip", 103, 97, 0, 0, NEEDS | ENGINE, REPLAY_IMPORT, 98},
         {"up to the head only", 103, 100, 0, 0, NEEDS | ENGINE, REPLAY_FAIL, NODE_AHEAD},
         {"not on a fork", 100, FORK + 97, 0, 0, STARTS | ENGINE, REPLAY_FAIL, NODE_MISMATCH},
