@@ -383,12 +383,10 @@ int segments_truncate_now(struct segments *s, uint64_t from_index)
     return segments_clear_end(s);
 }
 
-/* Saves the truncation's index before several files are changed, so that the next start can finish an interrupted
- * truncation. */
-static int note_truncation(const struct segments *s, uint64_t from_index)
+int segments_note_truncation(int dir_fd, uint64_t from_index)
 {
     uint64_t words[2] = {htole64(from_index), htole64(~from_index)};
-    return disk_file_replace(s->dir_fd, SEGMENT_TRUNCATE_FILE, words, sizeof words);
+    return disk_file_replace(dir_fd, SEGMENT_TRUNCATE_FILE, words, sizeof words);
 }
 
 int segments_truncate(struct segments *s, uint64_t from_index)
@@ -397,7 +395,7 @@ int segments_truncate(struct segments *s, uint64_t from_index)
         return 0;
     if (s->list[s->count - 1].first < from_index)
         return segments_truncate_now(s, from_index);
-    int rc = note_truncation(s, from_index);
+    int rc = segments_note_truncation(s->dir_fd, from_index);
     if (rc == 0)
         rc = segments_truncate_now(s, from_index);
     if (rc == 0)
@@ -429,7 +427,7 @@ static int retain_all(struct segments *s)
     struct segment *last = &s->list[s->count - 1];
     s->next = s->list[0].first;
     s->chain = 0;
-    int rc = note_truncation(s, s->next);
+    int rc = segments_note_truncation(s->dir_fd, s->next);
     if (rc == 0 && open_last(s) == 0 && ftruncate(s->fd, (off_t)last->end) == 0)
         last->size = last->end;
     while (rc == 0 && s->count > 0) {

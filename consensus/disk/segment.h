@@ -158,6 +158,8 @@ struct segment *segments_add(struct segments *s, uint64_t first, uint64_t size);
 int segment_add_record(struct segment *g, uint64_t term, uint32_t header_crc, uint64_t bytes);
 /* Durably zeroes the last segment's file after its last record, and restores the file's full size. */
 int segments_clear_end(struct segments *s);
+/* Saves a truncation's index before several files are changed, so that the next start can finish the truncation. */
+int segments_note_truncation(int dir_fd, uint64_t from_index);
 /* Removes the entries from from_index on. Unlike segments_truncate, it never writes the `truncate` file that lets the
  * next start finish an interrupted truncation. */
 int segments_truncate_now(struct segments *s, uint64_t from_index);

@@ -163,6 +163,16 @@ int storage_accept_lost_tail(struct storage *s)
     return meta_save(&s->meta);
 }
 
+int storage_save_end(struct storage *s)
+{
+    const uint64_t index = s->segments.next - 1, term = segments_term_of(&s->segments, index);
+    if (term == 0 || index <= s->end.end_index)
+        return 0;
+    s->end.file_term = s->end.end_term = term;
+    s->end.end_index = index;
+    return meta_save(&s->end);
+}
+
 void storage_adopt_copy(struct storage *s)
 {
     inode_file_write(s->dir_fd, s->identity.id.uuid);

@@ -113,6 +113,10 @@ int storage_recover(struct storage *s, struct driver_recovered *ret_recovered, c
  * Blocks until the change is durable. */
 int storage_accept_lost_tail(struct storage *s);
 
+/* Durably records the recovered log's last entry in the `end` file, as the disk thread would. Call this after
+ * storage_recover, and only if storage_start will not be called. Returns 0 or -errno. */
+int storage_save_end(struct storage *s);
+
 /* Records that storage which was a file copy (inode_file.h) is the original from now on. Blocks until that is
  * durable. */
 void storage_adopt_copy(struct storage *s);

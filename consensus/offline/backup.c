@@ -1,12 +1,12 @@
 #include "consensus/offline/backup.h"
 
-#include "consensus/disk/disk_file.h"
 #include "consensus/disk/identity_file.h"
-#include "consensus/offline/offline.h"
+#include "consensus/disk/segment.h"
+#include "consensus/offline/check_copy.h"
+#include "consensus/offline/copy_storage.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,94 +15,53 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define PARTIAL_SUFFIX ".partial"
-#define CHUNK_BYTES ((size_t)1 << 20)
+/* How often a running server's storage is copied at most. A repetition copies only the log and the new files. */
+#define ATTEMPTS_MAX 4
+/* The free space that the retention cap leaves to the log (retention.h). */
+#define LOG_RESERVE_BYTES (4 * SEGMENT_DEFAULT_BYTES)
+#define BACKUP_NICE 10 /* The I/O priority follows this value. */
 
 struct copy {
     const char *from;
     char to[PATH_MAX - sizeof PARTIAL_SUFFIX];
     char partial[PATH_MAX]; /* The copy's path until it is complete and verified. */
     int from_fd, lock_fd, partial_fd, parent_fd;
-    bool is_restore, is_dry_run;
+    bool is_backup, is_restore, is_dry_run, is_forced;
     int (*inspect)(const char *copy); /* If set, this function replaces the verification of the copy. */
     struct identity_file identity;
 };
 
 /* ---- Operations on each file ---- */
 
-typedef int (*file_fn)(const struct copy *c, const char *name);
-
-/* Calls `fn` for each file in the directory, except those whose name begins with a dot. The first error ends the loop,
- * and is printed with the file's name and `what`. */
-static int for_each_file(const struct copy *c, int dir_fd, file_fn fn, const char *what)
+static int set_file_owner(void *ctx, int dir_fd, const char *name)
 {
-    struct dirent **names;
-    int count = scandirat(dir_fd, ".", &names, NULL, NULL), code = EXIT_DONE;
-    if (count < 0)
-        return offline_fail(c->from, what, -errno);
-    for (int i = 0; i < count; i++) {
-        const char *name = names[i]->d_name;
-        int rc = code == EXIT_DONE && name[0] != '.' ? fn(c, name) : 0;
-        if (rc != 0)
-            code = offline_fail(name, what, rc);
-        free(names[i]);
-    }
-    free(names);
-    return code;
+    const struct stat *owner = ctx;
+    return fchownat(dir_fd, name, owner->st_uid, owner->st_gid, AT_SYMLINK_NOFOLLOW) != 0 ? -errno : 0;
 }
 
-/* Copies a file, leaving holes for zeros, because most of a log segment is empty. Storage recovery allocates the space
- * again. */
-static int copy_bytes(int in, int out)
+static int remove_file(void *ctx, int dir_fd, const char *name)
 {
-    static uint8_t chunk[CHUNK_BYTES];
-    for (off_t offset = 0;;) {
-        ssize_t n = read(in, chunk, sizeof chunk);
-        if (n < 0)
-            return -errno;
-        if (n == 0)
-            return ftruncate(out, offset) != 0 || fsync(out) != 0 ? -errno : 0;
-        int rc = disk_file_is_zero(chunk, (size_t)n) ? 0 : disk_file_write_at(out, chunk, (size_t)n, (uint64_t)offset);
-        if (rc != 0)
-            return rc;
-        offset += n;
-    }
-}
-
-static int copy_file(const struct copy *c, const char *name)
-{
-    if (strcmp(name, STORAGE_LOCK_FILE) == 0 || strcmp(name, "lost+found") == 0 || disk_file_is_temporary(name))
-        return 0;
-    /* A dry run skips retained payloads, which can be gigabytes and which storage recovery does not need. */
-    if (c->is_dry_run && strstr(name, RETAINED_SUFFIX) != NULL)
-        return 0;
-    /* O_NONBLOCK keeps the call from hanging if the file is a named pipe. */
-    int in = openat(c->from_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    int out = in < 0 ? -1 : openat(c->partial_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    int rc = out < 0 ? -errno : copy_bytes(in, out);
-    fd_close(&in);
-    fd_close(&out);
-    return rc;
-}
-
-static int set_file_owner(const struct copy *c, const char *name)
-{
-    struct stat owner;
-    if (fstat(c->parent_fd, &owner) != 0 ||
-        fchownat(c->partial_fd, name, owner.st_uid, owner.st_gid, AT_SYMLINK_NOFOLLOW) != 0)
-        return -errno;
-    return 0;
-}
-
-static int remove_file(const struct copy *c, const char *name)
-{
-    return unlinkat(c->partial_fd, name, 0) != 0 ? -errno : 0;
+    (void)ctx;
+    return unlinkat(dir_fd, name, 0) != 0 ? -errno : 0;
 }
 
 /* ---- The steps of a copy ---- */
+
+/* Returns 0, -EWOULDBLOCK if a server or another command uses the source, or another -errno. */
+static int lock_source(struct copy *c)
+{
+    /* A missing lock file means that no server uses the directory. The file is not created here, because the server
+     * could not open a file that root owns. */
+    c->lock_fd = openat(c->from_fd, STORAGE_LOCK_FILE, O_RDONLY | O_CLOEXEC);
+    if (c->lock_fd < 0)
+        return errno == ENOENT ? 0 : -errno;
+    return flock(c->lock_fd, LOCK_EX | LOCK_NB) != 0 ? -errno : 0;
+}
 
 static int open_source(struct copy *c)
 {
@@ -112,18 +71,15 @@ static int open_source(struct copy *c)
     int code = offline_check_directory(c->from);
     if (code != EXIT_DONE)
         return code;
-    /* A missing lock file means that no server uses the directory. The file is not created here, because the server
-     * could not open a file that root owns. */
-    c->lock_fd = openat(c->from_fd, STORAGE_LOCK_FILE, O_RDONLY | O_CLOEXEC);
-    const bool has_no_lock_file = c->lock_fd < 0 && errno == ENOENT;
-    const bool is_locked = c->lock_fd >= 0 && flock(c->lock_fd, LOCK_EX | LOCK_NB) == 0;
-    if (!has_no_lock_file && !is_locked) {
-        if (errno != EWOULDBLOCK)
-            return offline_fail(c->from, "cannot lock it", -errno);
+    /* A backup holds no lock, which would keep a server from starting, or its consensus worker from restarting. */
+    int rc = c->is_backup ? 0 : lock_source(c);
+    if (rc == -EWOULDBLOCK) {
         fprintf(stderr, "%s is in use by another process: stop its op-conductor first\n", c->from);
         return EXIT_NOT_DONE;
     }
-    int rc = identity_file_read(&c->identity, c->from_fd);
+    if (rc != 0)
+        return offline_fail(c->from, "cannot lock it", rc);
+    rc = identity_file_read(&c->identity, c->from_fd);
     if (rc != OC_EVERSION)
         return rc != 0 ? offline_fail(c->from, IDENTITY_FILE, rc) : EXIT_DONE;
     fprintf(stderr, "%s has version %u, and this release reads up to %d: use the later release that has written it\n",
@@ -170,61 +126,153 @@ static int begin_copy(struct copy *c)
     c->partial_fd = open(c->partial, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     if (c->partial_fd < 0)
         return offline_fail(c->partial, "cannot open it", -errno);
-    return for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
+    return copy_for_each_file(c->partial_fd, remove_file, NULL, "cannot remove it");
+}
+
+/* A running server evicts payloads once they take more space than is free beyond the log's reserve. A backup on its
+ * file system must not cause that. */
+static int check_room(struct copy *c)
+{
+    struct stat from, to;
+    if (fstat(c->from_fd, &from) != 0 || fstat(c->partial_fd, &to) != 0)
+        return offline_fail(c->partial, "cannot find its file system", -errno);
+    const uint64_t needed = (2 * copy_measure_storage(c->from_fd).bytes) + LOG_RESERVE_BYTES;
+    if (from.st_dev != to.st_dev || disk_file_free_bytes(c->partial_fd) >= needed)
+        return EXIT_DONE;
+    const bool is_running = lock_source(c) == -EWOULDBLOCK;
+    fd_close(&c->lock_fd);
+    if (!is_running)
+        return EXIT_DONE;
+    fprintf(stderr,
+            "%s is on the file system of the running conductor, which would run short of space and evict payloads: "
+            "choose another file system, or make sure that %" PRIu64 " MiB are free\n",
+            c->to, (needed >> 20) + 1);
+    return EXIT_NOT_DONE;
 }
 
 static int renew_identity(struct copy *c)
 {
-    int rc = getentropy(c->identity.id.uuid, sizeof c->identity.id.uuid) != 0 ? -errno : 0;
+    int rc = identity_file_read(&c->identity, c->partial_fd);
+    if (rc == 0 && getentropy(c->identity.id.uuid, sizeof c->identity.id.uuid) != 0)
+        rc = -errno;
     if (rc == 0)
         rc = identity_file_write(&c->identity, c->partial_fd);
     return rc != 0 ? offline_fail(c->partial, IDENTITY_FILE, rc) : EXIT_DONE;
 }
 
-static int check_copy(const struct copy *c)
+/* A server that joins another cluster gives up its log, so the copy could mix the files of two clusters. A pristine
+ * server has no log to give up. */
+static int check_same_cluster(const struct copy *c)
 {
-    struct offline_storage s;
-    int code = offline_open(c->partial, &s);
-    if (code == EXIT_DONE)
-        printf("server %s, term %" PRIu64 ", log up to entry %" PRIu64 ": %s\n", c->identity.id.name, s.found.term,
-               s.last_index, s.found.lost_tail_index == 0 ? "checked" : "the log tail is lost");
+    struct identity_file now;
+    const int rc = identity_file_read(&now, c->partial_fd);
+    if (rc != 0)
+        return offline_fail(c->partial, IDENTITY_FILE, rc);
+    if (!c->identity.has_log || memcmp(now.id.cluster_id, c->identity.id.cluster_id, CLUSTER_ID_BYTES) == 0)
+        return EXIT_DONE;
+    fprintf(stderr, "%s has left its cluster during the copy: repeat the command\n", c->from);
+    return EXIT_NOT_DONE;
+}
+
+/* Copies and checks until the copy is whole, or until a repetition cannot help (copy_storage.c). */
+static int copy_and_check(struct copy *c, struct copy_check *check)
+{
+    for (unsigned attempt = 1;; attempt++) {
+        const uint64_t changed_ns = copy_measure_storage(c->from_fd).changed_ns;
+        int code = copy_storage(c->from_fd, c->partial_fd, !c->is_dry_run);
+        if (code == EXIT_DONE)
+            code = check_same_cluster(c);
+        if (code == EXIT_DONE)
+            code = copy_check_run(check);
+        if (code != EXIT_DONE || copy_check_is_whole(check) || !c->is_backup || attempt == ATTEMPTS_MAX ||
+            copy_measure_storage(c->from_fd).changed_ns == changed_ns)
+            return code;
+        printf("The storage has changed during the copy, which is repeated.\n");
+        copy_check_close(check);
+    }
+}
+
+/* Says what the operator can do about a copy that is not whole, and returns EXIT_DONE if the command may continue. */
+static int accept_loss(const struct copy *c, const struct copy_check *check)
+{
+    if (c->is_restore && !check->is_usable) {
+        fprintf(stderr, "No part of its log can be used, even with --force: use another backup.\n");
+        return EXIT_NOT_DONE;
+    }
+    if (c->is_forced) {
+        fprintf(stderr, "%s\n",
+                c->is_backup ? "The copy is kept because of --force. Its restore will need --force too."
+                             : "It is used because of --force.");
+        return EXIT_DONE;
+    }
+    if (c->is_backup)
+        fprintf(stderr,
+                "No backup was made. A member that is new, or has found damage, fetches the missing payloads "
+                "from the others: wait until conductorctl wait-ready succeeds on it, or back up another member. "
+                "If no better storage is left, add --force to keep the copy as it is.\n");
     else
-        fprintf(stderr, "the copy of %s failed verification and was removed\n", c->from);
+        fprintf(stderr, "Nothing was restored. Use another backup, or add --force to restore this one without those "
+                        "blocks. A running cluster sends them again. Otherwise only L1 or an execution client can "
+                        "supply them.\n");
+    return EXIT_NOT_DONE;
+}
+
+static int make_checked_copy(struct copy *c)
+{
+    /* A forced backup preserves a damaged log. Elsewhere the salvage shows which blocks the damage costs. */
+    struct copy_check check = {.path = c->partial,
+                               .dir_fd = c->partial_fd,
+                               .retained_fd = c->is_dry_run ? c->from_fd : -1,
+                               .may_salvage = c->is_restore || !c->is_forced};
+    int code = copy_and_check(c, &check);
+    if (code == EXIT_DONE)
+        copy_check_print(&check, c->from);
+    if (code == EXIT_DONE && !copy_check_is_whole(&check))
+        code = accept_loss(c, &check);
     if (code == EXIT_DONE && c->is_restore) {
         printf("If the cluster still has a quorum, a restore discards no block. If a new cluster is forced from this "
                "backup:\n");
-        offline_print_cost(&s);
+        offline_print_cost(&check.log);
     }
-    offline_close(&s);
+    copy_check_close(&check);
     return code;
+}
+
+static int make_inspected_copy(const struct copy *c)
+{
+    const int code = copy_storage(c->from_fd, c->partial_fd, false);
+    return code == EXIT_DONE ? c->inspect(c->partial) : code;
 }
 
 /* Renames the verified copy to its final path. If root runs a restore, this also sets the owner of the files. That is
  * not done earlier, because the verification may create files. */
 static int finish_copy(const struct copy *c)
 {
-    bool has_new_owner = c->is_restore && geteuid() == 0;
-    int code = has_new_owner ? for_each_file(c, c->partial_fd, set_file_owner, "cannot set the owner") : EXIT_DONE;
-    if (code != EXIT_DONE)
-        return code;
-    int rc = has_new_owner ? set_file_owner(c, ".") : 0;
-    if (rc == 0 && (fsync(c->partial_fd) != 0 || rename(c->partial, c->to) != 0))
-        rc = -errno;
-    return rc != 0 ? offline_fail(c->to, "cannot create it", rc) : EXIT_DONE;
+    struct stat owner;
+    if (c->is_restore && geteuid() == 0) {
+        if (fstat(c->parent_fd, &owner) != 0 || set_file_owner(&owner, c->partial_fd, ".") != 0)
+            return offline_fail(c->to, "cannot set the owner", -errno);
+        const int code = copy_for_each_file(c->partial_fd, set_file_owner, &owner, "cannot set the owner");
+        if (code != EXIT_DONE)
+            return code;
+    }
+    if (fsync(c->partial_fd) != 0 || rename(c->partial, c->to) != 0)
+        return offline_fail(c->to, "cannot create it", -errno);
+    return EXIT_DONE;
 }
 
 static int make_copy(struct copy *c)
 {
-    int code = for_each_file(c, c->from_fd, copy_file, "cannot copy it");
+    int code = c->is_backup ? check_room(c) : EXIT_DONE;
+    if (code == EXIT_DONE)
+        code = c->inspect != NULL ? make_inspected_copy(c) : make_checked_copy(c);
     if (code == EXIT_DONE && c->is_restore)
         code = renew_identity(c);
-    if (code == EXIT_DONE)
-        code = c->inspect != NULL ? c->inspect(c->partial) : check_copy(c);
     if (code == EXIT_DONE && !c->is_dry_run)
         code = finish_copy(c);
     if (code == EXIT_DONE && !c->is_dry_run)
         return fsync(c->parent_fd) != 0 ? offline_fail(c->to, "cannot sync its directory", -errno) : EXIT_DONE;
-    (void)for_each_file(c, c->partial_fd, remove_file, "cannot remove it");
+    (void)copy_for_each_file(c->partial_fd, remove_file, NULL, "cannot remove it");
     (void)rmdir(c->partial);
     return code;
 }
@@ -253,9 +301,11 @@ static int run(struct copy *c, const char *to)
     return code;
 }
 
-int backup_make(const char *dir, const char *to)
+int backup_make(const char *dir, const char *to, bool is_forced)
 {
-    struct copy c = {.from = dir};
+    struct copy c = {.from = dir, .is_backup = true, .is_forced = is_forced};
+    if (getpriority(PRIO_PROCESS, 0) < BACKUP_NICE)
+        (void)setpriority(PRIO_PROCESS, 0, BACKUP_NICE);
     int code = run(&c, to);
     if (code == EXIT_DONE)
         printf("%s is a backup of %s\n", to, dir);
@@ -272,9 +322,9 @@ int backup_inspect(const char *dir, int (*inspect)(const char *copy))
     return run(&c, to);
 }
 
-int backup_restore(const char *from, const char *dir, bool is_dry_run)
+int backup_restore(const char *from, const char *dir, bool is_dry_run, bool is_forced)
 {
-    struct copy c = {.from = from, .is_restore = true, .is_dry_run = is_dry_run};
+    struct copy c = {.from = from, .is_restore = true, .is_dry_run = is_dry_run, .is_forced = is_forced};
     int code = run(&c, dir);
     if (code == EXIT_DONE && is_dry_run)
         printf("This was a dry run: nothing was changed. A restore needs %s to be missing or empty. If it has files, "

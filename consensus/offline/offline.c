@@ -32,7 +32,7 @@ int offline_check_directory(const char *dir)
     return EXIT_USAGE;
 }
 
-static int replay(const char *dir, struct offline_storage *s)
+static int replay(struct offline_storage *s)
 {
     const struct driver_recovered *r = &s->found;
     s->state = state_new(WINDOW_PAYLOADS_DEFAULT, WINDOW_BYTES_DEFAULT);
@@ -42,30 +42,28 @@ static int replay(const char *dir, struct offline_storage *s)
     else if (r->snapshot != NULL)
         rc = state_snapshot_restore(s->state, r->snapshot);
     if (rc != 0)
-        return offline_fail(dir, "cannot load the snapshot", rc);
+        return rc;
     for (unsigned i = 0; i < r->entry_count; i++) {
         const uint64_t index = r->first_index + i;
         const bool is_in_snapshot = r->snapshot != NULL && index <= r->snapshot->index;
         if (entry_type(r->entries[i]) == ENTRY_COMMAND && !is_in_snapshot)
             (void)state_apply(s->state, index, r->entries[i]);
     }
-    return EXIT_DONE;
+    return 0;
 }
 
-int offline_open(const char *dir, struct offline_storage *ret)
+int offline_load(const char *dir, struct offline_storage *ret, char ret_text[STORAGE_TEXT_SIZE])
 {
-    char text[STORAGE_TEXT_SIZE];
     const struct storage_options options = {.dir = dir, .is_too_new = state_is_too_new};
     const struct driver_recovered *found = &ret->found;
     *ret = (struct offline_storage){0};
-    int code = offline_check_directory(dir);
-    if (code != EXIT_DONE)
-        return code;
-    int rc = storage_open(&options, &ret->storage, text);
+    int rc = storage_open(&options, &ret->storage, ret_text);
     if (rc == 0)
-        rc = storage_recover(ret->storage, &ret->found, text);
-    if (rc != 0 || *text != '\0')
-        fprintf(stderr, "%s\n", *text != '\0' ? text : err_text(rc));
+        rc = storage_recover(ret->storage, &ret->found, ret_text);
+    if (rc != 0 && *ret_text == '\0')
+        snprintf(ret_text, STORAGE_TEXT_SIZE, "%s", err_text(rc));
+    if (rc != 0)
+        return rc;
     if (found->entry_count > 0) {
         ret->last_index = found->first_index + found->entry_count - 1;
         ret->last_term = entry_term(found->entries[found->entry_count - 1]);
@@ -73,7 +71,23 @@ int offline_open(const char *dir, struct offline_storage *ret)
         ret->last_index = found->snapshot->index;
         ret->last_term = found->snapshot->term;
     }
-    return rc == 0 ? replay(dir, ret) : EXIT_NOT_DONE;
+    rc = replay(ret);
+    if (rc != 0)
+        snprintf(ret_text, STORAGE_TEXT_SIZE, "%s: cannot load the snapshot: %s", dir, err_text(rc));
+    return rc;
+}
+
+int offline_open(const char *dir, struct offline_storage *ret)
+{
+    char text[STORAGE_TEXT_SIZE];
+    *ret = (struct offline_storage){0};
+    const int code = offline_check_directory(dir);
+    if (code != EXIT_DONE)
+        return code;
+    const int rc = offline_load(dir, ret, text);
+    if (*text != '\0')
+        fprintf(stderr, "%s\n", text);
+    return rc == 0 ? EXIT_DONE : EXIT_NOT_DONE;
 }
 
 void offline_close(struct offline_storage *s)

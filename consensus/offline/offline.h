@@ -23,6 +23,9 @@ int offline_fail(const char *path, const char *what, int rc);
 int offline_check_directory(const char *dir);
 /* Locks and recovers the storage, as a server does at startup. Call offline_close() even if this function fails. */
 int offline_open(const char *dir, struct offline_storage *ret);
+/* Does the same without printing. Returns 0, possibly with a warning in ret_text, or a negative code with its reason.
+ */
+int offline_load(const char *dir, struct offline_storage *ret, char ret_text[STORAGE_TEXT_SIZE]);
 void offline_close(struct offline_storage *s);
 /* Prints which blocks could be lost if a new cluster continued the chain from this log, and any halt that would stay in
  * force. */

@@ -343,11 +343,11 @@ const struct command command_table[] = {
                  "conductorctl accept-loss",
      .manual = "emergencies.md#lost-log-tail"},
     {"backup", "DIR TO", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_run_offline_tool,
-     .task = TASK_MAINTENANCE, .summary = "back up the Raft storage of a stopped node",
-     .description = "Copies the node's storage directory DIR to the directory TO, and verifies the copy. Stop the "
-                    "conductor first.",
-     .risks = "The cluster has one member fewer while the node is stopped. Never start a node from a disk snapshot "
-              "of its storage; use `restore`.",
+     .task = TASK_MAINTENANCE, .summary = "back up the Raft storage of a node",
+     .description = "Copies the node's storage directory DIR to the directory TO. The conductor may be running, as "
+                    "leader or follower. The command verifies the copy's log and the payload of every unsafe block. If "
+                    "the copy is not whole, the command fails and names the blocks that it lacks.",
+     .risks = "Never start a node from a backup or a disk snapshot of its storage; use `restore`.",
      .examples = "sudo conductorctl backup /var/lib/op-conductor/seq-3 /srv/backup/seq-3",
      .manual = "everyday.md#backups"},
     {"restore", "FROM DIR", 2, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_run_offline_tool,
@@ -355,7 +355,8 @@ const struct command command_table[] = {
      .description =
          "Creates the storage directory DIR from the backup FROM. Stop the conductor and move its old storage away "
          "first. The restored node gets a new storage ID, so it cannot vote twice in a term. If its cluster is "
-         "still running, the leader adds it again. Otherwise continue with `force-new-cluster`.",
+         "still running, the leader adds it again. Otherwise continue with `force-new-cluster`. The backup is "
+         "verified as by `backup`. `--dry-run` tests a backup in that way, also while the conductor runs.",
      .risks = "If no other node survives, blocks that were committed after the backup can be lost.",
      .examples = "sudo conductorctl restore /srv/backup/seq-3 /var/lib/op-conductor/seq-3",
      .manual = "everyday.md#backups"},

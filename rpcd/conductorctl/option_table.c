@@ -73,6 +73,7 @@ const struct ctl_option option_table[] = {
     {FORCE, "remove, demote", "proceed even if the cluster loses its quorum, or blocks that only this member has"},
     {FORCE, "node restart", "with --rolling, skip members that are unreachable or not ready"},
     {FORCE, "adopt-head, adopt-head majority", "discard committed blocks even if doctor does not recommend it"},
+    {FORCE, "backup, restore", "proceed even if the copy lacks blocks"},
     {"--dry-run", NULL, NULL, false, FIELD(is_dry_run),
      "remove, demote, adopt-head, adopt-head majority, accept-loss, restore, force-new-cluster",
      "only show which blocks would be discarded, and whether they are recoverable"},

@@ -257,9 +257,7 @@ def machines_return(stack, outcome, procedure):
 def restore(stack, outcome, procedure):
     """all Raft storage is lost; one node is restored from an older backup and founds a new cluster"""
     _, (n, _) = begin(stack, outcome)
-    stack.processes.stop("con", n)
     procedure.step("backup", [n])
-    stack.start_machines([n])
     wait_safe(stack, outcome, SEQUENCERS, "after_backup")
     stack.power_off(SEQUENCERS, ABOVE_CLIENTS)
     for lost in SEQUENCERS:

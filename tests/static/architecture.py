@@ -81,7 +81,7 @@ MAY_INCLUDE = {
         "disk/retention": "disk",
         "recovery": "rules",
         "shadow": "core entries rules state",
-        "offline": "disk entries recovery state",
+        "offline": "disk disk/retention entries recovery state",
         "rewind": "core entries recovery rules state",
         "halt": "core entries rewind rules shadow state",
         "transfer": "core entries raft",

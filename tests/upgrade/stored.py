@@ -313,7 +313,7 @@ def test_a_cut_log_elects_no_shorter_one(clusters):
             cut, lagging, whole = c.nodes[:3]
             os.truncate(max(storage(cut).glob("*.log")), size)
             if release is RELEASES[0]:
-                assert "checked" not in cut.ctl("backup", storage(cut), c.dir / "copy")
+                assert "log tail is lost" in cut.ctl("backup", storage(cut), c.dir / "copy", code=1)
             log = max(storage(lagging).glob("*.log"))
             patch(log, record_offsets(log)[-3], bytes(1 << 20))
             start(cut, lagging)
@@ -380,7 +380,7 @@ def test_backups_are_restored(clusters):
             start(node)
             knows = knowledge(node)
             assert all(knows[key] == c.told["knowledge"][key] for key in ("head", "window", "payload")), knows
-            assert "in use" in node.ctl("backup", storage(node), c.dir / "copy", code=1)
+            assert "checked" in node.ctl("backup", storage(node), c.dir / "copy")
             node.stop()
             log = min(backup.glob("*.log"))  # from format 3 on, recovery skips the entries that a snapshot covers
             patch(log, record_offsets(log)[1 if release.level < 3 else -3] + 70, b"damage")

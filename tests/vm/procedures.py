@@ -131,8 +131,8 @@ def play_everyday(c, archive):
     misses_no_block(c, "remove and add", lambda: reader.on(first, members, **{"sequencer-4": third.name,
                                                                               "10.0.0.9": third.address}))
     backup, restore = blocks("everyday.md#backups")
-    third.shell("mkdir /srv/backup && systemctl stop op-conductor")
-    misses_no_block(c, "backup", lambda: reader.on(third, [*backup, "sudo systemctl start op-conductor"]))
+    third.shell("mkdir /srv/backup")
+    misses_no_block(c, "backup", lambda: reader.on(third, backup))
     third.shell(f"systemctl stop op-conductor && rm -r /var/lib/op-conductor/{third.name}")
     misses_no_block(c, "restore", lambda: reader.on(third, [*restore, "sudo systemctl start op-conductor"]))
     cl.wait_for(lambda: len(voters(c)) == 3, 30, "three voters")

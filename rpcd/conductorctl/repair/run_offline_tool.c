@@ -1,4 +1,4 @@
-/* Runs the commands for a stopped conductor's storage by executing op-conductor-consensus, which is the only program
+/* Runs the commands for a conductor's storage by executing op-conductor-consensus, which is the only program
  * that implements the storage format. */
 #include "rpcd/conductorctl/conductorctl.h"
 
@@ -13,23 +13,23 @@ int ctl_run_offline_tool(const struct ctl_request *req)
     char self[PATH_MAX], path[PATH_MAX + 64], option[64];
     ssize_t n = readlink("/proc/self/exe", self, sizeof self - 1);
     char *slash = n > 0 ? memrchr(self, '/', (size_t)n) : NULL;
-    const char *mode = NULL;
+    /* The command has one or two arguments, and at most two options follow them. */
+    const char *arguments[7] = {path, option, req->words[0]};
+    size_t count = 3;
+    if (req->word_count == 2)
+        arguments[count++] = req->words[1];
     if (req->is_dry_run)
-        mode = "--dry-run";
+        arguments[count++] = "--dry-run";
     else if (req->is_yes)
-        mode = "--yes";
-    /* --dry-run or --yes, if given, follows the command's one or two arguments. execl stops at the first NULL. */
-    const char *second = mode, *third = NULL;
-    if (req->word_count == 2) {
-        second = req->words[1];
-        third = mode;
-    }
+        arguments[count++] = "--yes";
+    if (req->is_forced)
+        arguments[count] = "--force";
     snprintf(option, sizeof option, "--%s", req->command);
     if (slash != NULL) {
         *slash = '\0';
         for (size_t i = 0; i < sizeof directories / sizeof directories[0]; i++) {
             snprintf(path, sizeof path, "%s%s/op-conductor-consensus", self, directories[i]);
-            (void)execl(path, path, option, req->words[0], second, third, (char *)NULL);
+            (void)execv(path, (char *const *)arguments);
         }
     }
     fprintf(stderr, "conductorctl: cannot run op-conductor-consensus: it is neither beside conductorctl nor in "

@@ -186,9 +186,7 @@ class Restore(LossFromReplica):
     def stage(self):
         self.form(self.voters)
         self.lead_on(self.voters[1])
-        self.main.control_service("stop")
         self.main.run(self.backups.commands(0)[0])
-        self.main.start_conductor()
         self.s.wait_moving(8)
         self.wait_all_ready(self.voters)
         self.lose_for_good(self.voters[1:])

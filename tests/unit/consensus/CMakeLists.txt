@@ -35,6 +35,10 @@ oc_add_unit_test(consensus_power_cut SOURCES disk/power_cut_test.c disk/power_cu
 oc_add_unit_test(consensus_retention SOURCES disk/retention_test.c disk/storage_support.c state/make_record.c
                  LIBS oc_consensus_core)
 oc_add_unit_test(consensus_segment_reader SOURCES disk/segment_reader_test.c LIBS oc_consensus_core)
+oc_add_unit_test(consensus_copy_storage SOURCES offline/copy_storage_test.c disk/storage_support.c
+                 ${CMAKE_SOURCE_DIR}/consensus/offline/copy_storage.c ${CMAKE_SOURCE_DIR}/consensus/offline/offline.c
+                 LIBS oc_consensus_core)
+target_link_options(consensus_copy_storage PRIVATE LINKER:--wrap=lseek)
 
 # Some objects stand in for the product's, so they come before the libraries.
 oc_add_unit_test(consensus_commit_payload SOURCES commit/commit_payload_test.c LIBS oc_consensus_node head_examples)
