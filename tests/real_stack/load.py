@@ -15,6 +15,10 @@ SIGNATURE_K = 12345
 BACKLOG_MAX_BLOCKS = 4  # The first block after a stall takes the whole pool, and must not cause another stall.
 
 
+def gas_of(calldata_bytes):
+    return 21000 + 40 * calldata_bytes
+
+
 def pending(n):
     status = ask("el", n, "txpool_status")
     return int(status["pending"], 16) if status else 0
@@ -29,10 +33,11 @@ def submit(n, transactions):
 class Load:
     """Sends a block's worth of transactions to every sequencer in each block time, while the context lasts."""
 
-    def __init__(self, block_time, transfers, calldata_bytes=CALLDATA_BYTES):
+    def __init__(self, block_time, transfers, calldata_bytes=CALLDATA_BYTES, random_share=1):
         self.block_time = block_time
         self.transfers = transfers  # in each block
         self.calldata_bytes = calldata_bytes
+        self.random_share = random_share  # of the calldata. The rest compresses well, but costs the same gas.
         self.ended = threading.Event()
         self.sender = threading.Thread(target=self.keep_sending, daemon=True)
         self.sent = 0
@@ -52,8 +57,8 @@ class Load:
         self.sent += 1
         self.nonces[key] += 1
         # A new recipient each time makes the state grow, as it does on a real chain.
-        return key, [L2_ID, self.nonces[key] - 1, TIP, FEE_CAP, 21000 + 40 * size_bytes, os.urandom(20), 1,
-                     os.urandom(size_bytes), []]
+        return key, [L2_ID, self.nonces[key] - 1, TIP, FEE_CAP, gas_of(size_bytes), os.urandom(20), 1,
+                     os.urandom(round(size_bytes * self.random_share)).ljust(size_bytes, b"\1"), []]
 
     def next_block(self):
         """L1's client computes the hashes, because Keccak in Python would take several block times."""

@@ -18,5 +18,5 @@ def storage(n):
 def translate(line, n, values):
     """Returns the words to run in the stack's directory. Raises ValueError if the line cannot be run there."""
     places = {commands.STORAGE: storage(n), commands.BACKUP: f"data/backup-{n}", commands.SETTINGS: f"config-{n}",
-              commands.OP_NODE: url("node", n), "sequencer-2": "seq-1"}
+              commands.OP_NODE: url("node", n), "sequencer-2": "seq-1", "/var/lib/op-conductor/NAME": storage(n)}
     return commands.translate(line, places, values)
