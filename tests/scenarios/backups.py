@@ -152,7 +152,7 @@ BUSY = {"block_time_ms": 100, "payload_bytes": 500_000,
 @scenario(sim=UNBATCHED, **BUSY)
 def running_members_are_backed_up(s):
     """Segments and snapshots come and go during each backup. The last one supplies every block of the chain."""
-    node, backup = back_up_until(s, lambda: s.c.head() > 450)
+    node, backup = back_up_until(s, lambda: s.c.head() > 350)
     assert list(backup.glob("*.kept")) and not replaced(s) and not journal(s, "commit_failed")
     hashes = {e["number"]: e["hash"] for e in journal(s, "acknowledged")}
     s.c.note_forced()

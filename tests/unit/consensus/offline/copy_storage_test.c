@@ -94,20 +94,20 @@ static bool copy_and_recover(void (*act)(void), uint64_t must_reach)
     return is_accepted;
 }
 
-static void append_twice(void)
+static void append_several(void)
 {
-    append(150000);
-    append(150000);
+    for (unsigned i = 0; i < 6; i++)
+        append(150000);
 }
 
 /* The appends cross the copy's reads, and fill segments that did not exist when it began. */
 static void appends_never_spoil_a_copy(void **state)
 {
     start_server(*state, 5 << 20);
-    for (unsigned i = 0; i < 8; i++) {
+    for (unsigned i = 0; i < 5; i++) {
         server.committed = server.last;
         take_snapshot();
-        assert_true(copy_and_recover(append_twice, server.last));
+        assert_true(copy_and_recover(append_several, server.last));
     }
     assert_true(server.last * 150000 > UINT64_C(15) << 20);
 }
