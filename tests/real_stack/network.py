@@ -24,6 +24,7 @@ PORTS = {"l1": 0, "l1_engine": 1, "beacon": 2, "batcher": 3, "proxy": 4, "proxy_
 NODES_PER_RANGE, RANGE_PORTS = 5, 1000  # PORTS has room for five nodes, so each further five get a range of their own
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SIOCSIFFLAGS, SIOCSIFADDR, IFF_UP = 0x8914, 0x8916, 1
+BATCH_MAX_BYTES = 4 << 20  # op-geth refuses a request of more than 5 MiB.
 NO_ANSWER = (OSError, ValueError, http.client.HTTPException)
 peer_hosts = {}  # distant_hosts.py enters the address of each node that has a host of its own.
 
@@ -76,7 +77,11 @@ def post(what, n, request, timeout, auth=None):
 
 
 def call_each(what, n, method, arguments, timeout=30):
-    """Calls the method once for each argument, in one batch. A call that fails has the result None."""
+    """Calls the method once for each argument, in few batches. A call that fails has the result None."""
+    if len(arguments) > 1 and len(json.dumps(arguments)) > BATCH_MAX_BYTES:
+        half = len(arguments) // 2
+        return [result for part in (arguments[:half], arguments[half:])
+                for result in call_each(what, n, method, part, timeout)]
     requests = [{"jsonrpc": "2.0", "id": i, "method": method, "params": [argument]}
                 for i, argument in enumerate(arguments)]
     return [answer.get("result") for answer in sorted(post(what, n, requests, timeout), key=lambda a: a["id"])]
