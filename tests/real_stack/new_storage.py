@@ -13,6 +13,10 @@ SETTINGS = {"genesis_age": failures.LOST_BLOCKS, "batcher": 0, "el_peers": 0,
             "con_flags": "--raft.snapshot-interval=5s"}
 
 
+def is_ready(stack, n):
+    return execute(stack, n, ["conductorctl", "wait-ready"]).returncode == 0
+
+
 def is_voter(stack, n):
     servers = stack.call(stack.leader(), "conductor_clusterMembership")["servers"]
     return any(server["id"] == f"seq-{n}" and server["suffrage"] == 0 for server in servers)
@@ -20,11 +24,11 @@ def is_voter(stack, n):
 
 def replace_storage(stack, outcome, n):
     """Returns the seconds until the manual lets the operator continue."""
+    other = (n + 1) % len(SEQUENCERS)
+    need(f"seq-{other} to be ready", lambda: is_ready(stack, other), outcome.patience_s)
     storage, begin = stack.dir / manual.storage(n), time.monotonic()
     Procedure(stack, ANCHOR, "everyday.md").step("mv", [n])
-    need(f"seq-{n} to be a ready voter",
-         lambda: execute(stack, n, ["conductorctl", "wait-ready"]).returncode == 0 and is_voter(stack, n),
-         outcome.patience_s)
+    need(f"seq-{n} to be a ready voter", lambda: is_ready(stack, n) and is_voter(stack, n), outcome.patience_s)
     shutil.rmtree(f"{storage}.old")
     # Its log is shorter than a segment, so such a file can only hold payloads that it has fetched.
     outcome.require(list(storage.glob("*.kept")), f"seq-{n} has fetched no payload")
