@@ -48,7 +48,8 @@ void copy_check_close(struct copy_check *check)
 
 static bool has_whole_log(const struct copy_check *check)
 {
-    return check->is_usable && check->damage[0] == '\0' && check->log.found.lost_tail_index == 0;
+    return check->is_usable && check->damage[0] == '\0' && check->log.found.lost_tail_index == 0 &&
+           check->log.last_index > 0;
 }
 
 bool copy_check_is_whole(const struct copy_check *check)
@@ -79,6 +80,10 @@ static void print_contents(const struct copy_check *check)
 static void print_lost_log(const struct copy_check *check)
 {
     const struct block_id *head = state_head(check->log.state);
+    if (check->log.last_index == 0) {
+        fprintf(stderr, "  The log is empty, so it lacks all blocks.\n");
+        return;
+    }
     fprintf(stderr, "  The log tail is lost after entry %" PRIu64 ", and with it ", check->log.last_index);
     if (head != NULL)
         fprintf(stderr, "any blocks from %" PRIu64 " on.\n", head->number + 1);

@@ -1,5 +1,5 @@
-/* Decides whether the copy of a storage directory is whole: a server can start from it, its log has lost no entry, and
- * it has every payload that is still needed (check_payloads.h). */
+/* Decides whether the copy of a storage directory is whole: a server can start from it, its log is not empty and has
+ * lost no entry, and it has every payload that is still needed (check_payloads.h). */
 #ifndef OC_CONSENSUS_OFFLINE_CHECK_COPY_H
 #define OC_CONSENSUS_OFFLINE_CHECK_COPY_H
 

@@ -8,7 +8,7 @@ import pytest
 
 from blocks import journal, replaced
 from recovery import IN_BODY, SHORT_LOG, UNBATCHED
-from scene import cl, scenario, variants
+from scene import OutsideNode, cl, scenario, variants
 import old_state
 
 BLOCK_NUMBER_AT = 64 + 128 + 24  # after the headers of the log record and the proposal
@@ -122,6 +122,39 @@ def a_damaged_log_is_restored_up_to_the_damage(s):
     s.start(node)
     cl.wait_for(lambda: ((node.try_status() or {}).get("unsafe_head") or {}).get("number") == number - 1, 30,
                 "the last intact block")
+
+
+@pytest.mark.nightly
+@scenario(form=False, sim=UNBATCHED, flags=SHORT_LOG, kinds={i: OutsideNode for i in range(3)})
+def adopted_blocks_fail_no_backup(s):
+    """The cluster adopts the blocks of an override, whose payloads no conductor has ever had."""
+    for n in s.c.nodes:
+        n.start_op_node("--sequencer.stopped")
+    s.begin()
+    lead = s.c.wait_sequencer()
+    for n in s.c.nodes:
+        n.call("conductor_pause")
+    lead.node_call("admin_overrideLeader")
+    s.wait_moving(5)
+    last = s.c.head()
+    lead.stop_op_node()
+    lead.start_op_node("--sequencer.stopped")
+    lead.ctl("resume", "--all")
+    cl.wait_for(lambda: s.c.head() > last + 15, 60, "the adoption")
+    said = lead.ctl("backup", storage_of(lead), s.c.dir / "backup")
+    top, verified = map(int, re.search(r"ends at block (\d+). The payloads of (\d+)", said).groups())
+    assert top - verified == len([e for e in journal(s, "acknowledged") if e["by"] == "override"]) > 0, said
+
+
+@scenario(form=False)
+def a_member_without_a_log_has_no_backup(s):
+    """A new member waits to be added. A scheduled backup must not pass its empty storage for a good one."""
+    node = s.c.nodes[1]
+    s.start(node)
+    node.wait_rpc()
+    cl.wait_for((storage_of(node) / "identity").exists, 10, "its storage")
+    said = node.ctl("backup", storage_of(node), s.c.dir / "backup", code=1)
+    assert "lacks all blocks" in said and "wait-ready" in said, said
 
 
 def back_up_until(s, is_done):
