@@ -335,3 +335,16 @@ def a_new_cluster_is_forced_from_a_replica(s):
     survivor.ctl("demote", replica.name, "--yes")
     cl.wait_for(lambda: s.el_head(replica) > newest["number"] + 3, 15, "the replica to follow the new cluster")
     assert newest["hash"] in [e["hash"] for e in s.events(survivor, "adopted")]
+
+
+@pytest.mark.block_times()
+@scenario(**with_replica(engine_rpc=True, block_time_ms=2000))
+def a_replica_lets_gossip_bring_a_block_that_is_too_large_to_post(s):
+    """Its replay would go through the Engine API, and restart op-node."""
+    lead, replica = begin(s)
+    pid = s.sim(replica)["pid"]
+    s.switch(lead, gossip_delay_ms=100, payload_bytes=2_900_000)
+    s.wait_moving(4)
+    s.switch(lead, payload_bytes=2000)
+    s.wait_caught_up(replica)
+    assert s.sim(replica)["pid"] == pid and not [e for e in s.events(replica, "adopted") if e["via"] == "engine"]

@@ -7,6 +7,9 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 
+/* Payloads double in JSON, and op-node's RPC accepts 5 MiB. */
+#define LARGE_EXPORT_BYTES ((uint64_t)2 << 20)
+
 void replay_watch_gossip(struct sequencer *q)
 {
     const struct facts *f = q->facts;
@@ -33,8 +36,9 @@ static bool is_overdue(const struct sequencer *q)
         return false;
     /* A replica does not wait for gossip, because it must have a missing block before the next one arrives. The nodes
      * behind it then ask its execution client for the parent, and op-geth disconnects for 35 s from a peer that lacks
-     * it. healthd posts nothing if op-node has the block by now. */
-    if (!facts_judges_gossip(f))
+     * it. healthd posts nothing if op-node has the block by now. A block that is too large to post is the exception,
+     * because its import through the Engine API restarts op-node. */
+    if (!facts_judges_gossip(f) && !replay->awaits_large)
         return true;
     /* A block is replayed if gossip has not delivered it within gossip_wait_ns(). The last reported head of op-node may
      * be a second old, however, so op-node may already have the block. While gossip has been delivering every block,
@@ -66,6 +70,7 @@ static const struct block_id *update_replay_target(struct sequencer *q)
     if (has_awaited_block || missing_blocks_head_is_unusable(q) || planned->number < replay->awaited.number) {
         replay->awaited = *planned;
         replay->awaited_ns = f->now_ns;
+        replay->awaits_large = false;
     }
     /* Consensus can export only blocks that this node has applied. The leader's status report can name a block that is
      * not applied here yet, and always does so if this node's disk is slow. */
@@ -121,8 +126,12 @@ void replay_on_export_result(struct sequencer *q, const struct chan_msg *msg)
         replay->awaited = (struct block_id){0};
         return;
     }
-    /* The plan has changed during the export, as in an election. The blocks are still overdue once it allows them. */
-    if (q->plan.replay_to.number < res->head.number) {
+    replay->awaits_large = res->total_bytes > LARGE_EXPORT_BYTES;
+    const bool is_early =
+        !facts_judges_gossip(f) && replay->awaits_large && !missing_blocks_head_is_unusable(q) && !is_overdue(q);
+    /* The plan may also have changed during the export, as in an election. The blocks are still overdue once it allows
+     * them. */
+    if (is_early || q->plan.replay_to.number < res->head.number) {
         replay->not_before_ns = 0;
         return;
     }

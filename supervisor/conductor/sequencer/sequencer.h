@@ -76,6 +76,7 @@ struct retry {
 struct replay {
     struct block_id awaited; /* The acknowledged block that op-node should receive next. */
     uint64_t awaited_ns;     /* When the wait for `awaited` began. */
+    bool awaits_large;       /* The blocks up to `awaited`, or those after it, may be too large for op-node's RPC. */
     struct block_id applied; /* The newest acknowledged block whose log entry this node is known to have applied. */
     uint64_t target;         /* The number of the last block in the newest replay. */
     enum replay_kind kind;   /* What the newest replay shows about gossip, unless its blocks are too old. */
