@@ -28,6 +28,7 @@ _conductorctl() {
             add-nonvoter) words='--node' ;;
             add-voter) words='--node' ;;
             adopt-head) words='--force --dry-run' ;;
+            backup) words='--force' ;;
             bench-disk) words='--block-time --heartbeat-timeout' ;;
             bootstrap) words='--timeout' ;;
             call) words='--node' ;;
@@ -48,7 +49,7 @@ _conductorctl() {
             reload) words='--node --all' ;;
             remove) words='--node --force --dry-run' ;;
             restart) words='--node' ;;
-            restore) words='--dry-run' ;;
+            restore) words='--force --dry-run' ;;
             resume) words='--node --all --force' ;;
             settings) words='--node' ;;
             shadow) words='--force' ;;
@@ -59,7 +60,7 @@ _conductorctl() {
             undrain) words='--node' ;;
             unpause) words='--node --all --force' ;;
             wait-ready) words='--node --ready --leading --publishing --timeout' ;;
-            backup|discarded|help|invite|payload|pki|report|rollout|token) words='' ;;
+            discarded|help|invite|payload|pki|report|rollout|token) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))

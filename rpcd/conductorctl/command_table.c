@@ -98,6 +98,8 @@ const struct command command_table[] = {
          "op-node must also have a head, which it may lack for a while after a start. A witness passes too, as does a "
          "replica that follows the chain. Use it between the steps of a rolling upgrade. On timeout it exits with 4, "
          "or with 3 if the conductor is unreachable.\n\n"
+         "It also waits while this node, or a voter that the others cannot do without, fetches the payloads of unsafe "
+         "blocks, because the next step of a procedure could lose them.\n\n"
          "A ready node can still have a wrong sequencer key. To test that, transfer leadership to it and use "
          "`--publishing`, which also exits with 4 if the node loses leadership.",
      .examples = "conductorctl wait-ready\n"
@@ -246,7 +248,8 @@ const struct command command_table[] = {
      .examples = "conductorctl add-nonvoter seq-4 10.0.0.4:50050", .manual = "everyday.md#add-or-remove-a-member"},
     {"demote", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_DEMOTE_VOTER,
      ctl_change_member, .task = TASK_MEMBERSHIP, .summary = "demote a voter to a non-voter",
-     .description = "Makes voter NAME a non-voter, unless the remaining working voters would not form a quorum.\n\n"
+     .description = "Makes voter NAME a non-voter, unless the remaining working voters would not form a quorum, or "
+                    "have yet to fetch payloads of unsafe blocks.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",
      .risks = "The cluster may tolerate fewer failures. If `--force` leaves it without a quorum, it can neither commit "
@@ -254,7 +257,8 @@ const struct command command_table[] = {
      .examples = "conductorctl demote seq-3", .manual = "everyday.md#add-or-remove-a-member"},
     {"remove", "NAME [VERSION]", 1, 2, COMMAND_CONFIRMS | COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_REMOVE_SERVER,
      ctl_change_member, .task = TASK_MEMBERSHIP, .summary = "remove a member from the cluster",
-     .description = "Removes member NAME, unless the remaining working voters would not form a quorum. Also delete "
+     .description = "Removes member NAME, unless the remaining working voters would not form a quorum, or have yet to "
+                    "fetch payloads of unsafe blocks. Also delete "
                     "the member from `--raft.initial-members`, or it can rejoin with empty storage.\n\n"
                     "VERSION is the membership version that `members` prints. If you pass it, the change is rejected "
                     "when the membership has changed since.",

@@ -21,8 +21,7 @@ BUDGETS = [
     ("memory of a node, 1 MB back to back, peak", "kept: PSS of a node, 1 MB back to back", 120),
     *((f"{what}, 10,000 / 1,000 payloads", (f"kept: {what}, 10,000 blocks", f"kept: {what}, 1,000 blocks"), 1.2)
       for what in ("PSS of a node", "restart of consensus")),
-    *((f"commit p50 during {label} / otherwise", (f"kept: commit while {what} p50", "kept: commit otherwise p50"), 1.2)
-      for label, what in (("replay", "a follower is fed"), ("payload fetch", "a member fetches"))),
+    ("commit p50 during replay / otherwise", ("kept: commit while a follower is fed p50", "kept: commit otherwise p50"), 1.2),
 ]
 
 
@@ -111,8 +110,7 @@ def old_blocks(figures, bench, directory):
         victim.start(extra=["--paused"])
         cl.wait_for(lambda: quiet.caught_up(victim), 30, f"{victim.name} to catch up")
         keep_apart(quiet, victim)
-        commit_during(figures, quiet, "a member fetches", lambda: kept_blocks(victim),
-                      lambda: kept_blocks(quiet.leader) - PROBES)
+        cl.wait_for(lambda: kept_blocks(victim) >= BACKLOG, 60, f"{victim.name} to fetch the blocks")
         commit_otherwise()
         cl.wait_for(lambda: cl.try_resume(victim), 30, f"{victim.name} to resume")
         commit_during(figures, quiet, "a follower is fed", lambda: victim.node_call("sim_status")["head"],

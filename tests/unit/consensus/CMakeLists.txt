@@ -44,7 +44,10 @@ target_link_options(consensus_copy_storage PRIVATE LINKER:--wrap=lseek)
 oc_add_unit_test(consensus_commit_payload SOURCES commit/commit_payload_test.c LIBS oc_consensus_node head_examples)
 oc_add_unit_test(consensus_export_payloads SOURCES export/export_payloads_test.c state/make_record.c
                  LIBS oc_consensus_node oc_consensus_peers)
-oc_add_unit_test(consensus_retained_payloads SOURCES backfill/retained_payloads_test.c state/make_record.c LIBS oc_consensus_node)
+foreach(name retained_payloads fetch_payloads)
+  oc_add_unit_test(consensus_${name} SOURCES backfill/${name}_test.c backfill/backfill_rig.c state/make_record.c
+                   LIBS oc_consensus_node)
+endforeach()
 oc_add_unit_test(consensus_quorum_check SOURCES membership/quorum_check_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_member_changes SOURCES membership/member_changes_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_election_preference SOURCES election_preference_test.c LIBS oc_consensus_node oc_consensus_peers)

@@ -199,24 +199,18 @@ static void safe_blocks_are_deleted_without_an_alert(void **state)
 static void the_cap_evicts_the_oldest_but_not_the_window(void **state)
 {
     struct fixture *f = fill(state);
+    const int dir_fd = open(f->dir, O_RDONLY | O_DIRECTORY);
+    uint64_t noted;
     set_policy(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
+    assert_true(eviction_note_read(dir_fd, &noted) == 0 && noted == 8); /* It was written before the file went. */
     assert_int_equal(retention_poll_status(f->storage).evicted_number, 8);
     assert_lacks(f, 2, 8);
     set_policy(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 1}, 2);
     assert_lacks(f, 2, 22);
-}
-
-static void an_eviction_is_noted_before_the_file_goes(void **state)
-{
-    struct fixture *f = fill(state);
-    const int dir_fd = open(f->dir, O_RDONLY | O_DIRECTORY);
-    uint64_t number;
-    set_policy(f, (struct retention_policy){.from = 1, .window_from = 25, .head = 40, .max_bytes = 4 * FILE_BYTES}, 4);
-    assert_true(eviction_note_read(dir_fd, &number) == 0 && number == 8);
     restart(f);
-    assert_int_equal(retention_poll_status(f->storage).evicted_number, 8);
+    assert_int_equal(retention_poll_status(f->storage).evicted_number, 22);
     file_change(f, EVICTION_NOTE_FILE, 8, "x", 1);
-    assert_int_equal(eviction_note_read(dir_fd, &number), OC_ECORRUPT);
+    assert_int_equal(eviction_note_read(dir_fd, &noted), OC_ECORRUPT);
     close(dir_fd);
 }
 
@@ -577,7 +571,6 @@ int main(void)
         TEST(below_level_3_nothing_is_retained),
         TEST(safe_blocks_are_deleted_without_an_alert),
         TEST(the_cap_evicts_the_oldest_but_not_the_window),
-        TEST(an_eviction_is_noted_before_the_file_goes),
         TEST(one_damaged_block_spoils_no_other_of_the_same_read),
         TEST(fetched_blocks_fill_several_files_in_any_order),
         TEST(files_above_the_head_are_deleted),
