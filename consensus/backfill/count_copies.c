@@ -18,9 +18,17 @@ static struct payload_holdings read_holdings(const struct msg_status_report *rep
         .top = own_top, .wanted_from = UINT64_MAX, .gaps.of[0] = {1, report->retained_from - 1}};
 }
 
+/* A member that has just started, or has just learned the others from a snapshot, has no connection yet. It would find
+ * that nobody has its missing payloads, and pass for complete. Until the others have had the time to answer, each
+ * therefore counts as a possible source, though not as a voter that may gain a copy. */
+static bool may_connect(const struct core *core, const struct copy_count *c, uint64_t id, uint64_t now_ms)
+{
+    return now_ms < max_u64(c->pending_ms, peers_contact_ms(core->peers, id)) + LIMIT_UNREACHABLE_MS;
+}
+
 /* What a member has is taken as pending if it has not applied the log up to `min_applied_index`. */
-static void collect(const struct core *core, const struct payload_holdings *own, uint64_t min_applied_index,
-                    uint64_t now_ms, struct payload_holders *ret)
+static void collect(const struct core *core, const struct copy_count *c, const struct payload_holdings *own,
+                    uint64_t min_applied_index, uint64_t now_ms, struct payload_holders *ret)
 {
     const struct membership *all = core_view(core).membership;
     const struct block_index *index = state_block_index(core->state);
@@ -39,6 +47,8 @@ static void collect(const struct core *core, const struct payload_holdings *own,
             ret->voters++;
         if (holder.is_self)
             holder.holdings = *own;
+        else if (!peers_is_connected(core->peers, m->id) && may_connect(core, c, m->id, now_ms))
+            holder.is_voter = false;
         else if (!peers_is_connected(core->peers, m->id))
             continue;
         else if (peers_get_status_report(core->peers, m->id, now_ms, &report, &age_ms) &&
@@ -52,8 +62,10 @@ static void collect(const struct core *core, const struct payload_holdings *own,
 void copies_count(const struct core *core, struct backfill *backfill, uint64_t now_ms)
 {
     struct copy_count *c = &backfill->copies;
+    if (c->own.state != HOLDINGS_KNOWN)
+        c->pending_ms = now_ms;
     c->own = retained_holdings(core, backfill);
-    collect(core, &c->own, 0, now_ms, &c->holders);
+    collect(core, c, &c->own, 0, now_ms, &c->holders);
     c->result = payload_copies_count(&c->holders);
     if (c->own.state == HOLDINGS_KNOWN)
         retained_note_evicted(&backfill->retained,
@@ -78,7 +90,7 @@ int copies_check_departure(const struct core *core, const struct backfill *backf
         return 0;
     /* A member whose last report precedes the leader's log may have installed a snapshot since. Its log is then
      * complete, but that report does not show the new gap. */
-    collect(core, &own, saturating_sub(core_view(core).first_index, 1), clock_mono_ms(), &holders);
+    collect(core, &backfill->copies, &own, saturating_sub(core_view(core).first_index, 1), clock_mono_ms(), &holders);
     const struct block_tally needed = payload_copies_find_needed(&holders, id, is_demotion, &fetcher_id);
     if (needed.count == 0)
         return 0;

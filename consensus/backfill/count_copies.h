@@ -12,6 +12,7 @@ struct copy_count {
     struct payload_holders holders;
     struct payload_copies result;
     struct payload_holdings own; /* What this node had at the last count. */
+    uint64_t pending_ms;         /* When it last did not know that. */
 };
 
 /* Counts again. Call it with each of this node's status reports, which is as often as the others' arrive. */

@@ -21,7 +21,8 @@ BUDGETS = [
     ("memory of a node, 1 MB back to back, peak", "kept: PSS of a node, 1 MB back to back", 120),
     *((f"{what}, 10,000 / 1,000 payloads", (f"kept: {what}, 10,000 blocks", f"kept: {what}, 1,000 blocks"), 1.2)
       for what in ("PSS of a node", "restart of consensus")),
-    ("commit p50 during replay / otherwise", ("kept: commit while a follower is fed p50", "kept: commit otherwise p50"), 1.2),
+    ("commit p50 during replay / otherwise",
+     ("kept: commit while a follower is fed p50", "kept: commit otherwise p50"), 1.2),
 ]
 
 

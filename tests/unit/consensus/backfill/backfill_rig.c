@@ -73,8 +73,14 @@ int retention_store_block(struct storage *s, struct entry *e)
 
 bool peers_is_connected(const struct peers *p, uint64_t id)
 {
+    (void)p;
+    return !peer[id].is_disconnected;
+}
+
+uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
+{
     (void)p, (void)id;
-    return true;
+    return 0;
 }
 
 bool core_is_replica(const struct core *core, uint64_t id)

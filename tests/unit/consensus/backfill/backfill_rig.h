@@ -38,6 +38,7 @@ extern struct rig_sent {
 extern struct rig_peer {
     struct payload_holdings holdings;
     bool is_old; /* It runs 0.6.0. */
+    bool is_disconnected;
 } peer[FOLLOWER + 1];
 
 struct entry *make_entry(uint64_t number, uint64_t fork, uint64_t parent_fork);

@@ -67,6 +67,18 @@ static void a_payload_that_nobody_has_is_passed_over(void **state)
     assert_int_equal(retained_count(&node.core, &node.backfill), HEAD);
 }
 
+static void a_new_member_is_not_complete_before_it_has_connected(void **state)
+{
+    (void)state;
+    peer[LEADER].is_disconnected = peer[FOLLOWER].is_disconnected = true;
+    memset(disk.has, 0, 21 * sizeof disk.has[0]);
+    enter_level_3();
+    tick(LIMIT_UNREACHABLE_MS - 1);
+    assert_int_equal(node.backfill.copies.result.awaited.count, 20);
+    tick(1);
+    assert_int_equal(node.backfill.copies.result.awaited.count, 0);
+}
+
 static void a_member_of_0_6_0_is_asked_for_single_payloads(void **state)
 {
     uint64_t order[NUMBERS];
@@ -221,12 +233,19 @@ static void only_blocks_of_the_chain_are_served(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_leader_is_asked_last_and_retries_back_off), TEST(payloads_come_in_the_order_in_which_they_are_needed),
-        TEST(a_payload_that_nobody_has_is_passed_over),      TEST(a_member_of_0_6_0_is_asked_for_single_payloads),
-        TEST(a_slow_disk_stops_the_acknowledgements),        TEST(a_disk_that_stores_nothing_causes_no_endless_fetch),
-        TEST(a_cap_below_one_file_still_admits_payloads),    TEST(at_the_cap_the_oldest_gap_counts_as_evicted),
-        TEST(only_a_block_of_the_block_index_is_stored),     TEST(a_run_is_served_in_order_and_within_the_window),
-        TEST(serving_leaves_room_for_the_reads_of_a_replay), TEST(only_blocks_of_the_chain_are_served),
+        TEST(the_leader_is_asked_last_and_retries_back_off),
+        TEST(payloads_come_in_the_order_in_which_they_are_needed),
+        TEST(a_payload_that_nobody_has_is_passed_over),
+        TEST(a_member_of_0_6_0_is_asked_for_single_payloads),
+        TEST(a_slow_disk_stops_the_acknowledgements),
+        TEST(a_disk_that_stores_nothing_causes_no_endless_fetch),
+        TEST(a_cap_below_one_file_still_admits_payloads),
+        TEST(at_the_cap_the_oldest_gap_counts_as_evicted),
+        TEST(only_a_block_of_the_block_index_is_stored),
+        TEST(a_run_is_served_in_order_and_within_the_window),
+        TEST(serving_leaves_room_for_the_reads_of_a_replay),
+        TEST(only_blocks_of_the_chain_are_served),
+        TEST(a_new_member_is_not_complete_before_it_has_connected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
