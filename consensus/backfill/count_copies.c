@@ -15,7 +15,7 @@ static struct payload_holdings read_holdings(const struct msg_status_report *rep
     if (report->payloads.state != HOLDINGS_UNREPORTED)
         return report->payloads;
     return (struct payload_holdings){
-        .top = own_top, .wanted_from = UINT64_MAX, .gaps.of[0] = {1, report->retained_from - 1}};
+        .top = own_top, .wanted_from = UINT64_MAX, .gaps.of[0] = {.first = 1, .last = report->retained_from - 1}};
 }
 
 /* A member that has just started, or has just learned the others from a snapshot, has no connection yet. It would find
@@ -39,7 +39,6 @@ static void collect(const struct core *core, const struct copy_count *c, const s
         struct payload_holder holder = {.id = m->id,
                                         .is_self = m->id == core->raft_id,
                                         .is_voter = m->role == MEMBER_VOTER,
-                                        .is_replica = core_is_replica(core, m->id),
                                         .holdings.state = HOLDINGS_PENDING};
         struct msg_status_report report;
         uint64_t age_ms = 0;
@@ -66,9 +65,10 @@ void copies_count(const struct core *core, struct backfill *backfill, uint64_t n
         c->pending_ms = now_ms;
     c->own = retained_holdings(core, backfill);
     collect(core, c, &c->own, 0, now_ms, &c->holders);
+    c->serial++;
     c->result = payload_copies_count(&c->holders);
     if (c->own.state == HOLDINGS_KNOWN)
-        retained_note_evicted(&backfill->retained,
+        retained_note_evicted(core, &backfill->retained,
                               payload_copies_find_evicted(&c->holders, !retained_has_room(&backfill->retained)));
 }
 

@@ -11,6 +11,7 @@ struct core;
 struct copy_count {
     struct payload_holders holders;
     struct payload_copies result;
+    uint64_t serial;             /* It rises with each count. */
     struct payload_holdings own; /* What this node had at the last count. */
     uint64_t pending_ms;         /* When it last did not know that. */
 };

@@ -10,6 +10,7 @@
 #define RUN_MIN_BLOCKS 16
 #define RUN_GROWTH_MAX 8    /* The next blocks may be far larger, so one fast run does not make the next endless. */
 #define ARRIVAL_MAX_MS 5000 /* The longest wait for the next payload. */
+#define MIXED_LOOKUPS_MAX 4096
 #define BACKOFF_MIN_MS 250
 #define BACKOFF_MAX_MS 30000
 /* Nothing is acknowledged while this much waits for the disk. With the window, that bounds the memory of a fetch. */
@@ -53,17 +54,33 @@ static unsigned list_sources(const struct core *core, const struct payload_fetch
     return count;
 }
 
+/* Narrows the blocks of a mixed gap to the first ones that are really missing. Returns false if it finds none. */
+static bool narrow_to_missing(const struct core *core, struct block_range *blocks)
+{
+    const uint64_t end = blocks->first + min_u64(blocks->last - blocks->first, MIXED_LOOKUPS_MAX);
+    uint64_t first = blocks->first;
+    while (first <= end && !retained_lacks(core, first))
+        first++;
+    if (first > end)
+        return false;
+    *blocks = (struct block_range){first, first};
+    while (blocks->last < end && retained_lacks(core, blocks->last + 1))
+        blocks->last++;
+    return true;
+}
+
 static struct fetch_plan plan_from(const struct core *core, const struct backfill *backfill, uint64_t from,
                                    uint64_t now_ms)
 {
     const struct payload_holdings own = retained_holdings(core, backfill);
     uint64_t ids[CLUSTER_SERVERS_MAX];
-    if (payload_gaps_last(&own.gaps) < max_u64(from, own.wanted_from))
+    if (payload_gaps_last(&own.gaps, UINT64_MAX) < max_u64(from, own.wanted_from))
         return (struct fetch_plan){0};
     const unsigned count = list_sources(core, &backfill->fetch, now_ms, ids);
-    const struct fetch_plan plan = payload_copies_plan_fetch(&backfill->copies.holders, &own, ids, count, from);
-    /* The last of too many gaps also spans payloads that are present, which would be fetched again and again. */
-    return plan.member_id != 0 && retained_lacks(core, plan.blocks.first) ? plan : (struct fetch_plan){0};
+    struct fetch_plan plan = payload_copies_plan_fetch(&backfill->copies.holders, &own, ids, count, from);
+    while (plan.is_mixed && !narrow_to_missing(core, &plan.blocks))
+        plan = payload_copies_plan_fetch(&backfill->copies.holders, &own, ids, count, plan.blocks.last + 1);
+    return plan;
 }
 
 static struct fetch_plan plan_run(const struct core *core, const struct backfill *backfill, uint64_t now_ms)
@@ -148,10 +165,13 @@ void fetch_tick(struct core *core, struct backfill *backfill, uint64_t now_ns)
     }
     if (f->state == FETCH_STORING && retained_is_settled(&backfill->retained))
         end_run(core, backfill, now_ms);
-    if (f->state == FETCH_IDLE && retained_is_settled(&backfill->retained)) {
+    if (f->state == FETCH_IDLE && f->fruitless_serial != backfill->copies.serial &&
+        retained_is_settled(&backfill->retained)) {
         const struct fetch_plan plan = plan_run(core, backfill, now_ms);
         if (plan.member_id != 0)
             begin_run(f, plan, now_ns);
+        else
+            f->fruitless_serial = backfill->copies.serial;
     }
     if (f->state == FETCH_RECEIVING && f->acknowledged != f->next &&
         backfill->retained.disk.unwritten_bytes <= UNWRITTEN_MAX_BYTES)

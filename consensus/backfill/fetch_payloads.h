@@ -27,7 +27,8 @@ struct payload_fetch {
     uint64_t acknowledged; /* The value of `next` in the last request. */
     uint64_t began_ms, timeout_ms;
     bool has_timed_out;
-    uint64_t run_blocks; /* The length of the next run from the same member. */
+    uint64_t fruitless_serial; /* The count of copies (count_copies.h) that has offered nothing to fetch. */
+    uint64_t run_blocks;       /* The length of the next run from the same member. */
     struct fetch_window window;
     struct fetch_backoff backoffs[CLUSTER_SERVERS_MAX]; /* By position in the membership. */
 };

@@ -179,7 +179,7 @@ static uint64_t find_wanted_from(const struct retained_range *range)
 {
     if (retained_has_room(range))
         return range->policy.from;
-    return max_u64(range->policy.from, min_u64(range->evicted_to + 1, range->policy.window_from));
+    return max_u64(range->policy.from, min_u64(range->disk.evicted_number + 1, range->policy.window_from));
 }
 
 struct payload_holdings retained_holdings(const struct core *core, const struct backfill *backfill)
@@ -192,7 +192,7 @@ struct payload_holdings retained_holdings(const struct core *core, const struct 
     return (struct payload_holdings){.state = HOLDINGS_KNOWN,
                                      .top = range->top.number,
                                      .wanted_from = find_wanted_from(range),
-                                     .evicted_to = range->evicted_to,
+                                     .evicted_to = range->disk.evicted_number,
                                      .gaps = range->gaps};
 }
 
@@ -200,7 +200,7 @@ struct payload_holdings retained_holdings(const struct core *core, const struct 
 bool retained_is_capped(const struct core *core, const struct backfill *backfill)
 {
     const struct retained_range *range = &backfill->retained;
-    const uint64_t missing = payload_gaps_last(&range->gaps);
+    const uint64_t missing = payload_gaps_last(&range->gaps, UINT64_MAX);
     return retained_is_on_disk(core) && !is_pending(range) && missing > backfill->rewind->prune.highest_reported &&
            missing > block_index_history_first(state_block_index(core->state)) && missing >= range->policy.from &&
            missing < find_wanted_from(range);
@@ -229,9 +229,17 @@ void retained_note_missing(struct retained_range *range, uint64_t number)
     range->is_outdated = true;
 }
 
-void retained_note_evicted(struct retained_range *range, uint64_t number)
+static void revise_evicted(const struct core *core, struct retained_range *range, uint64_t number)
 {
-    range->evicted_to = min_u64(max_u64(range->evicted_to, number), range->top.number);
+    if (number == range->disk.evicted_number)
+        return;
+    retention_revise_evicted(core->storage, range->disk.changes, number);
+    range->disk.evicted_number = number;
+}
+
+void retained_note_evicted(const struct core *core, struct retained_range *range, uint64_t number)
+{
+    revise_evicted(core, range, max_u64(range->disk.evicted_number, payload_gaps_last(&range->gaps, number)));
 }
 
 bool retained_is_settled(const struct retained_range *range)
@@ -262,15 +270,19 @@ static void follow_head(struct retained_range *range, const struct block_index *
     range->is_scanning = true;
 }
 
-/* Near the cap, a gap below all retained payloads is not worth fetching, because it would be evicted first. */
-static void give_up_oldest_gap(struct retained_range *range)
+/* A payload that has been fetched again is no longer evicted, so that a later loss of it counts. And near the cap, a
+ * gap below all retained payloads is not worth fetching, because it would be evicted first. */
+static void review_evictions(const struct core *core, struct retained_range *range)
 {
     const struct retention_status *disk = &range->disk;
-    const struct block_range *oldest = &range->gaps.of[0];
+    const struct payload_gap *oldest = &range->gaps.of[0];
     const uint64_t margin_bytes = min_u64(disk->step_bytes, disk->cap_bytes / 2);
-    if (!disk->is_loading && disk->file_bytes - disk->quarantine_bytes + margin_bytes >= disk->cap_bytes &&
-        oldest->first == 1)
-        retained_note_evicted(range, min_u64(oldest->last, saturating_sub(range->policy.window_from, 1)));
+    if (disk->is_loading || range->is_outdated)
+        return;
+    uint64_t number = payload_gaps_last(&range->gaps, disk->evicted_number);
+    if (disk->file_bytes - disk->quarantine_bytes + margin_bytes >= disk->cap_bytes && oldest->first == 1)
+        number = max_u64(number, min_u64(oldest->last, saturating_sub(range->policy.window_from, 1)));
+    revise_evicted(core, range, number);
 }
 
 static void continue_scan(const struct core *core, struct retained_range *range)
@@ -284,10 +296,10 @@ static void continue_scan(const struct core *core, struct retained_range *range)
             continue;
         }
         range->gaps = range->scan.gaps;
-        range->first = max_u64(payload_gaps_last(&range->gaps), range->scan.lost_to) + 1;
+        range->first = max_u64(payload_gaps_last(&range->gaps, UINT64_MAX), range->scan.lost_to) + 1;
         range->has_gaps = true;
         range->is_scanning = false;
-        give_up_oldest_gap(range);
+        review_evictions(core, range);
     }
 }
 
@@ -311,8 +323,7 @@ static void update_policy(struct core *core, struct backfill *backfill)
     uint64_t indexed_first = block_index_history_first(state_block_index(core->state));
     struct retention_policy policy = {.head = backfill->retained.top.number,
                                       .window_from = window_at(&core->state->window, 0)->block.number,
-                                      .max_bytes = core->config.retention_cap_bytes,
-                                      .evicted_to = backfill->retained.evicted_to};
+                                      .max_bytes = core->config.retention_cap_bytes};
     const uint64_t prunable = backfill->rewind->prune.number;
     policy.from = policy.window_from;
     if (policy.max_bytes > 0 && prunable < policy.window_from)
@@ -346,7 +357,6 @@ static void poll_disk_status(struct core *core, struct backfill *backfill, uint6
         retained_note_missing(range, status.lost_number);
     if (status.changes != range->disk.changes)
         range->is_outdated = true;
-    retained_note_evicted(range, status.evicted_number);
     if (status.damaged_total > range->disk.damaged_total &&
         (range->damage_logged_ms == 0 || now_ms - range->damage_logged_ms >= DAMAGE_LOG_PERIOD_MS)) {
         range->damage_logged_ms = now_ms;

@@ -29,7 +29,6 @@ struct retained_range {
     } scan;
     bool is_scanning;
     bool is_outdated; /* The storage has gained or lost payloads since the scan began. */
-    uint64_t evicted_to;
     struct retention_status disk;
     struct retention_policy policy;
     /* The log index of the last payload that was passed from the window to the storage for retention, and when that
@@ -48,7 +47,7 @@ void retained_reset(struct retained_range *range);
 /* Shrinks the range to the blocks above `number`, whose payload the storage could not read. */
 void retained_note_missing(struct retained_range *range, uint64_t number);
 /* Notes that the missing payloads up to block `number` are explained by a retention cap. */
-void retained_note_evicted(struct retained_range *range, uint64_t number);
+void retained_note_evicted(const struct core *core, struct retained_range *range, uint64_t number);
 /* Whether a whole file, the unit of eviction, still fits under the retention cap. */
 bool retained_has_room(const struct retained_range *range);
 /* Whether the gaps are up to date, and no payload is about to be found or written. */

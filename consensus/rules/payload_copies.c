@@ -2,23 +2,41 @@
 
 #include "shared/base/min_max.h"
 
-#include <stddef.h>
+#include <string.h>
+
+/* Merges the two neighbours among `count` gaps that span the fewest blocks. */
+static void merge_closest(struct payload_gap *gaps, unsigned count)
+{
+    unsigned best = 0;
+    for (unsigned i = 1; i + 1 < count; i++)
+        if (gaps[i + 1].last - gaps[i].first < gaps[best + 1].last - gaps[best].first)
+            best = i;
+    gaps[best + 1].first = gaps[best].first;
+    gaps[best + 1].is_mixed = 1;
+    memmove(gaps + best, gaps + best + 1, (count - best - 1) * sizeof *gaps);
+}
 
 void payload_gaps_append(struct payload_gaps *gaps, struct block_range blocks)
 {
-    struct block_range *gap = gaps->of;
-    while (gap->last != 0 && gap->last + 1 < blocks.first && gap < gaps->of + PAYLOAD_GAPS_MAX - 1)
-        gap++;
-    if (gap->last == 0)
-        gap->first = blocks.first;
-    gap->last = blocks.last;
+    unsigned count = 0;
+    while (count < PAYLOAD_GAPS_MAX && gaps->of[count].last != 0)
+        count++;
+    if (count > 0 && gaps->of[count - 1].last + 1 >= blocks.first) {
+        gaps->of[count - 1].last = blocks.last;
+        return;
+    }
+    /* The new gap is left out of the merging, because it may go on to grow. */
+    if (count == PAYLOAD_GAPS_MAX)
+        merge_closest(gaps->of, count--);
+    gaps->of[count] = (struct payload_gap){.first = blocks.first, .last = blocks.last};
 }
 
-uint64_t payload_gaps_last(const struct payload_gaps *gaps)
+uint64_t payload_gaps_last(const struct payload_gaps *gaps, uint64_t limit)
 {
     uint64_t last = 0;
-    for (unsigned i = 0; i < PAYLOAD_GAPS_MAX; i++)
-        last = max_u64(last, gaps->of[i].last);
+    for (const struct payload_gap *gap = gaps->of; gap < gaps->of + PAYLOAD_GAPS_MAX; gap++)
+        if (gap->first <= limit)
+            last = max_u64(last, min_u64(gap->last, limit));
     return last;
 }
 
@@ -27,6 +45,7 @@ uint64_t payload_gaps_last(const struct payload_gaps *gaps)
 enum stance {
     STANCE_HAS,
     STANCE_WANTS,
+    STANCE_MIXED,    /* The member wants the payload if it lacks it, which its report does not tell. */
     STANCE_DECLINES, /* The member lacks the payload, and will not fetch it. */
     STANCE_TRAILS,   /* The block is above the member's consensus head. */
     STANCE_PENDING,
@@ -36,24 +55,25 @@ enum stance {
  * come from other members, so this relies on no order in them. */
 static enum stance find_stance(const struct payload_holdings *h, uint64_t number, uint64_t *last)
 {
-    bool lacks = false;
+    bool lacks = false, is_mixed = false;
     if (h->state == HOLDINGS_PENDING)
         return STANCE_PENDING;
     if (number > h->top)
         return STANCE_TRAILS;
     *last = min_u64(*last, h->top);
-    for (const struct block_range *gap = h->gaps.of; gap < h->gaps.of + PAYLOAD_GAPS_MAX; gap++) {
+    for (const struct payload_gap *gap = h->gaps.of; gap < h->gaps.of + PAYLOAD_GAPS_MAX; gap++) {
         if (gap->first > number) {
             *last = min_u64(*last, gap->first - 1);
         } else if (gap->last >= number) {
             *last = min_u64(*last, gap->last);
             lacks = true;
+            is_mixed = gap->is_mixed != 0;
         }
     }
     if (!lacks)
         return STANCE_HAS;
     if (number >= h->wanted_from)
-        return STANCE_WANTS;
+        return is_mixed ? STANCE_MIXED : STANCE_WANTS;
     *last = min_u64(*last, h->wanted_from - 1);
     return STANCE_DECLINES;
 }
@@ -68,20 +88,17 @@ struct run {
     bool is_excused;     /* If nobody has them, that is no loss. */
 };
 
-/* Returns the block up to which at least half of the reachable voters have evicted the payloads. One member with a
+/* Returns the block up to which at least half of the voters have evicted the payloads. One member with a
  * small cap must not hide that the others have lost them. */
 static uint64_t find_commonly_evicted(const struct payload_holders *holders)
 {
     uint64_t best = 0;
     for (const struct payload_holder *m = holders->of; m < holders->of + holders->count; m++) {
-        unsigned voters = 0, evicting = 0;
-        for (const struct payload_holder *other = holders->of; other < holders->of + holders->count; other++) {
-            if (other->is_voter)
-                voters++;
+        unsigned evicting = 0;
+        for (const struct payload_holder *other = holders->of; other < holders->of + holders->count; other++)
             if (other->is_voter && other->holdings.evicted_to >= m->holdings.evicted_to)
                 evicting++;
-        }
-        if (evicting > 0 && 2 * evicting >= voters)
+        if (evicting > 0 && 2 * evicting >= holders->voters)
             best = max_u64(best, m->holdings.evicted_to);
     }
     return best;
@@ -156,7 +173,7 @@ static bool is_scarce(const struct payload_holders *holders, const struct run *r
 static const struct payload_holder *find_awaited(const struct payload_holders *holders, const struct run *run)
 {
     for (unsigned i = 0; i < holders->count; i++)
-        if (holders->of[i].is_self && !holders->of[i].is_replica && may_gain(run, i))
+        if (holders->of[i].is_self && may_gain(run, i))
             return &holders->of[i];
     return run->voter_copies <= holders->voters / 2 + 1 ? find_gaining_voter(holders, run, 0) : NULL;
 }
@@ -236,14 +253,15 @@ struct fetch_plan payload_copies_plan_fetch(const struct payload_holders *holder
 {
     for (uint64_t number = from, last = 0; number <= own->top && last < own->top; number = last + 1) {
         last = own->top;
-        if (find_stance(own, number, &last) != STANCE_WANTS)
+        const enum stance stance = find_stance(own, number, &last);
+        if (stance != STANCE_WANTS && stance != STANCE_MIXED)
             continue;
         const uint64_t gap_last = last;
         for (unsigned i = 0; i < source_count; i++) {
             const struct payload_holder *source = find_holder(holders, source_ids[i]);
             uint64_t source_last = gap_last;
             if (source != NULL && find_stance(&source->holdings, number, &source_last) == STANCE_HAS)
-                return (struct fetch_plan){source->id, {number, source_last}};
+                return (struct fetch_plan){source->id, {number, source_last}, stance == STANCE_MIXED};
             last = min_u64(last, source_last);
         }
     }

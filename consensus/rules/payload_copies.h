@@ -18,7 +18,7 @@
 
 struct payload_holder {
     uint64_t id; /* The member's Raft ID. */
-    bool is_self, is_voter, is_replica;
+    bool is_self, is_voter;
     struct payload_holdings holdings;
 };
 
@@ -31,10 +31,11 @@ struct payload_holders {
     uint64_t indexed_from;
 };
 
-/* Records a missing payload above all recorded ones. */
+/* Records missing payloads above all recorded ones. If no slot is left, the two neighbours that span the fewest blocks
+ * become one mixed gap. Nothing waits for a mixed gap, so a large one must stay exact. */
 void payload_gaps_append(struct payload_gaps *gaps, struct block_range blocks);
-/* Returns the highest block in a gap, or 0 if there is none. */
-uint64_t payload_gaps_last(const struct payload_gaps *gaps);
+/* Returns the highest block up to `limit` that is in a gap, or 0 if there is none. */
+uint64_t payload_gaps_last(const struct payload_gaps *gaps, uint64_t limit);
 
 struct payload_copies payload_copies_count(const struct payload_holders *holders);
 /* Returns the payloads that must be fetched before the member `id` is removed, or demoted if is_demotion is set.
@@ -48,6 +49,7 @@ uint64_t payload_copies_find_evicted(const struct payload_holders *holders, bool
 struct fetch_plan {
     uint64_t member_id; /* 0 if no source has a payload that this member wants. */
     struct block_range blocks;
+    bool is_mixed; /* This member has some of them already. */
 };
 /* Returns the lowest run of blocks, from `from` on, that `own` wants and that one of the members in `source_ids` has.
  * The earlier of two sources is preferred. */

@@ -15,10 +15,15 @@ enum holdings_state {
     HOLDINGS_STATE_COUNT
 };
 
-/* The blocks whose payloads are missing, in ascending order. Unused slots are zero. If there are more gaps than slots,
- * the last slot spans all further ones. Adopted blocks never had a payload, and are no gap. */
+struct payload_gap {
+    uint64_t first, last;
+    uint64_t is_mixed; /* The member has some of these payloads: it has more gaps than a report can list. */
+};
+
+/* The blocks whose payloads are missing, in ascending order. Unused slots are zero. Adopted blocks never had a payload,
+ * and are no gap. */
 struct payload_gaps {
-    struct block_range of[PAYLOAD_GAPS_MAX];
+    struct payload_gap of[PAYLOAD_GAPS_MAX];
 };
 
 struct payload_holdings {

@@ -142,6 +142,13 @@ struct retention_status retention_poll_status(struct storage *storage)
     return state;
 }
 
+void retention_revise_evicted(struct storage *storage, uint64_t changes, uint64_t number)
+{
+    struct shelf *s = shelf_of(storage->host);
+    if (s->state.changes == changes)
+        s->state.evicted_number = number;
+}
+
 struct disk_space retention_disk_space(struct storage *storage)
 {
     (void)storage;

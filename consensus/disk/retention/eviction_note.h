@@ -1,6 +1,6 @@
 /* The file `evicted` records up to which block payloads may be absent because of a retention cap, this member's or that
  * of the members from which it would have fetched them. A missing payload above that block is a loss, so a backup fails
- * on it and the cluster raises an alert. Only a rewind lowers the number.
+ * on it and the cluster raises an alert. The number falls when those payloads are fetched again.
  *
  * Raft never reads the file, and releases up to 0.6.0 ignore it, so it needs no storage format. */
 #ifndef OC_CONSENSUS_DISK_RETENTION_EVICTION_NOTE_H

@@ -253,7 +253,6 @@ void retention_set_policy(struct storage *s, const struct retention_policy *poli
     pthread_mutex_lock(&r->mutex);
     r->policy = *policy;
     r->has_policy = true;
-    r->evicted_number = min_u64(max_u64(r->evicted_number, policy->evicted_to), policy->head);
     for (size_t i = 0; i < r->index.count; i++)
         r->index.files[i].is_policy_current = true;
     if (retention_next_to_delete(r) != NULL || r->evicted_number != r->noted_evicted_number)
@@ -282,6 +281,15 @@ struct retention_status retention_poll_status(struct storage *s)
     r->lost_number = 0;
     pthread_mutex_unlock(&r->mutex);
     return state;
+}
+
+void retention_revise_evicted(struct storage *s, uint64_t changes, uint64_t number)
+{
+    struct retention *r = s->segments.retention.ctx;
+    pthread_mutex_lock(&r->mutex);
+    if (r->changes == changes)
+        r->evicted_number = number;
+    unlock_and_wake(r);
 }
 
 struct disk_space retention_disk_space(struct storage *s)

@@ -48,7 +48,6 @@ struct retention_policy {
     uint64_t from, head;
     uint64_t window_from; /* The first block of the window. The cap evicts no block from this number on. */
     uint64_t max_bytes;   /* The configured retention cap, which excludes the log's segments. */
-    uint64_t evicted_to;  /* The caller has given up on the missing payloads up to this block, because of a cap. */
     struct quarantine quarantines[QUARANTINES_MAX]; /* Discarded blocks that stay until the cap is reached. */
 };
 /* Sets which blocks to retain. Before the first call, files are deleted only if the disk is full. */
@@ -72,6 +71,9 @@ struct retention_status {
     bool is_loading; /* The files are still being scanned for blocks after a start. */
 };
 struct retention_status retention_poll_status(struct storage *s);
+/* Replaces evicted_number, because the caller has given up on more payloads or has fetched some again. This has no
+ * effect if the storage has changed since it reported `changes`, because that change may have been an eviction. */
+void retention_revise_evicted(struct storage *s, uint64_t changes, uint64_t number);
 /* Returns what the retention thread has last measured, which it does at every feature level. */
 struct disk_space retention_disk_space(struct storage *s);
 

@@ -46,6 +46,13 @@ struct retention_status retention_poll_status(struct storage *s)
     return state;
 }
 
+void retention_revise_evicted(struct storage *s, uint64_t changes, uint64_t number)
+{
+    (void)s;
+    if (changes == disk.state.changes)
+        disk.state.evicted_number = number;
+}
+
 uint64_t retention_block_bytes(struct storage *s, const struct block_id *block)
 {
     const struct block_id ours = make_block(block->number, 1);
@@ -83,12 +90,6 @@ uint64_t peers_contact_ms(const struct peers *p, uint64_t id)
     return 0;
 }
 
-bool core_is_replica(const struct core *core, uint64_t id)
-{
-    (void)core, (void)id;
-    return false;
-}
-
 void core_server_name(const struct core *core, uint64_t id, char ret_name[SERVER_ID_SIZE])
 {
     (void)core, (void)id;
@@ -105,7 +106,8 @@ bool peers_get_status_report(const struct peers *p, uint64_t id, uint64_t at_ms,
                              uint64_t *ret_age_ms)
 {
     (void)p, (void)at_ms;
-    *ret_report = (struct msg_status_report){.retained_from = payload_gaps_last(&peer[id].holdings.gaps) + 1};
+    *ret_report =
+        (struct msg_status_report){.retained_from = payload_gaps_last(&peer[id].holdings.gaps, UINT64_MAX) + 1};
     if (!peer[id].is_old)
         ret_report->payloads = peer[id].holdings;
     *ret_age_ms = 0;

@@ -55,16 +55,41 @@ static void a_payload_that_nobody_has_is_passed_over(void **state)
 {
     uint64_t order[NUMBERS];
     (void)state;
-    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct block_range){9, 9};
+    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct payload_gap){9, 9, 0};
     enter_level_3();
     lose(1, 20);
     assert_int_equal(deliver_all(order), 19);
     assert_false(fetch_is_expected(&node.core, &node.backfill, 9));
     assert_int_equal(node.backfill.copies.result.unavailable.first, 9);
-    peer[LEADER].holdings.gaps.of[0] = (struct block_range){0};
+    peer[LEADER].holdings.gaps.of[0] = (struct payload_gap){0};
     tick(1);
     assert_true(sent.id == LEADER && deliver_all(order) == 1);
     assert_int_equal(retained_count(&node.core, &node.backfill), HEAD);
+}
+
+static void too_many_lost_payloads_stop_no_fetch(void **state)
+{
+    uint64_t order[NUMBERS];
+    (void)state;
+    enter_level_3();
+    for (uint64_t number = HEAD + 1; number < NUMBERS; number++) {
+        disk.has[number] = true;
+        apply(make_entry(number, 1, 1));
+    }
+    peer[LEADER].holdings.top = peer[FOLLOWER].holdings.top = NUMBERS - 1;
+    for (uint64_t number = 2; number <= 40; number += 2) {
+        disk.has[number] = false;
+        payload_gaps_append(&peer[LEADER].holdings.gaps, (struct block_range){number, number});
+    }
+    peer[FOLLOWER].holdings = peer[LEADER].holdings;
+    lose(45, 55);
+    tick(1);
+    assert_int_equal(node.backfill.copies.result.awaited.count, 11);
+    assert_int_equal(deliver_all(order), 11);
+    assert_int_equal(node.backfill.copies.result.awaited.count, 0);
+    peer[FOLLOWER].holdings.gaps = (struct payload_gaps){0};
+    tick(1);
+    assert_int_equal(deliver_all(order), 20);
 }
 
 static void a_new_member_is_not_complete_before_it_has_connected(void **state)
@@ -84,7 +109,7 @@ static void a_member_of_0_6_0_is_asked_for_single_payloads(void **state)
     uint64_t order[NUMBERS];
     (void)state;
     peer[LEADER].is_old = peer[FOLLOWER].is_old = true;
-    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct block_range){1, 5};
+    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct payload_gap){1, 5, 0};
     enter_level_3();
     lose(1, 20);
     assert_int_equal(deliver_all(order), 15);
@@ -123,20 +148,22 @@ static void a_cap_below_one_file_still_admits_payloads(void **state)
     disk.state.file_bytes = 1;
     enter_level_3();
     lose(1, 9);
-    assert_true(sent.number == 1 && disk.rule.evicted_to == 0);
+    assert_true(sent.number == 1 && disk.state.evicted_number == 0);
 }
 
 static void at_the_cap_the_oldest_gap_counts_as_evicted(void **state)
 {
+    uint64_t order[NUMBERS];
     (void)state;
     disk.state.file_bytes = LIMIT - STEP / 2;
     memset(disk.has, 0, 10 * sizeof disk.has[0]);
     enter_level_3();
     tick(1);
-    assert_true(disk.rule.evicted_to == 9 && sent.wanted == 0 && node.backfill.copies.result.awaited.count == 0);
+    assert_true(disk.state.evicted_number == 9 && sent.wanted == 0 && node.backfill.copies.result.awaited.count == 0);
     disk.state.file_bytes = 0;
     tick(1);
-    assert_int_equal(sent.number, 1);
+    assert_int_equal(deliver_all(order), 9);
+    assert_int_equal(disk.state.evicted_number, 0);
 }
 
 static void only_a_block_of_the_block_index_is_stored(void **state)
@@ -233,19 +260,13 @@ static void only_blocks_of_the_chain_are_served(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_leader_is_asked_last_and_retries_back_off),
-        TEST(payloads_come_in_the_order_in_which_they_are_needed),
-        TEST(a_payload_that_nobody_has_is_passed_over),
-        TEST(a_member_of_0_6_0_is_asked_for_single_payloads),
-        TEST(a_slow_disk_stops_the_acknowledgements),
-        TEST(a_disk_that_stores_nothing_causes_no_endless_fetch),
-        TEST(a_cap_below_one_file_still_admits_payloads),
-        TEST(at_the_cap_the_oldest_gap_counts_as_evicted),
-        TEST(only_a_block_of_the_block_index_is_stored),
-        TEST(a_run_is_served_in_order_and_within_the_window),
-        TEST(serving_leaves_room_for_the_reads_of_a_replay),
-        TEST(only_blocks_of_the_chain_are_served),
-        TEST(a_new_member_is_not_complete_before_it_has_connected),
+        TEST(the_leader_is_asked_last_and_retries_back_off), TEST(payloads_come_in_the_order_in_which_they_are_needed),
+        TEST(a_payload_that_nobody_has_is_passed_over),      TEST(a_member_of_0_6_0_is_asked_for_single_payloads),
+        TEST(a_slow_disk_stops_the_acknowledgements),        TEST(a_disk_that_stores_nothing_causes_no_endless_fetch),
+        TEST(a_cap_below_one_file_still_admits_payloads),    TEST(at_the_cap_the_oldest_gap_counts_as_evicted),
+        TEST(only_a_block_of_the_block_index_is_stored),     TEST(a_run_is_served_in_order_and_within_the_window),
+        TEST(serving_leaves_room_for_the_reads_of_a_replay), TEST(only_blocks_of_the_chain_are_served),
+        TEST(too_many_lost_payloads_stop_no_fetch),          TEST(a_new_member_is_not_complete_before_it_has_connected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,7 +55,7 @@ static void the_count_follows_the_head(void **state)
     tick(1);
     assert_int_equal(retained_count(&node.core, &node.backfill), 12);
     apply(make_adopt(state_head(node.core.state), make_block(20, 2)));
-    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct block_range){1, 20};
+    peer[LEADER].holdings.gaps.of[0] = peer[FOLLOWER].holdings.gaps.of[0] = (struct payload_gap){1, 20, 0};
     tick(1);
     assert_int_equal(retained_count(&node.core, &node.backfill), 0);
     assert_int_equal(sent.wanted, 0);

@@ -459,7 +459,7 @@ static void a_status_report_carries_the_holdings(void **state)
 {
     struct frame_out out = {.payload_len = 0};
     struct frame_report sent = {.valid = true,
-                                .report.payloads = {HOLDINGS_KNOWN, 90, 5, 4, {{{1, 8}, [15] = {70, 71}}}}},
+                                .report.payloads = {HOLDINGS_KNOWN, 90, 5, 4, {{{1, 8, 0}, [15] = {70, 75, 1}}}}},
                         got;
     (void)state;
     frame_put_report(&out, &sent);

@@ -137,6 +137,8 @@ static void one_small_cap_hides_no_loss(void **state)
     assert_tally(payload_copies_count(&all).unavailable, 50, 11, 60);
     assert_int_equal(payload_copies_find_evicted(&all, false), 0);
     assert_int_equal(payload_copies_find_evicted(&all, true), 60);
+    all.of[1] = all.of[--all.count]; /* The second voter is down. */
+    assert_tally(payload_copies_count(&all).unavailable, 50, 11, 60);
 }
 
 static void nothing_waits_for_a_voter_without_room(void **state)
@@ -193,7 +195,7 @@ static void a_non_voter_is_needed_only_as_the_last_source(void **state)
     assert_int_equal(payload_copies_find_needed(&all, 4, true, &fetcher_id).count, 0);
 }
 
-static void a_standby_waits_for_its_own_payloads_and_a_replica_does_not(void **state)
+static void only_a_non_voter_itself_waits_for_its_payloads(void **state)
 {
     (void)state;
     add_member(false);
@@ -201,7 +203,7 @@ static void a_standby_waits_for_its_own_payloads_and_a_replica_does_not(void **s
     all.of[3].is_self = true;
     lack(4, 1, 80);
     assert_int_equal(payload_copies_count(&all).awaited_id, 4);
-    all.of[3].is_replica = true;
+    all.of[3].is_self = false;
     assert_nothing_waits();
 }
 
@@ -225,20 +227,26 @@ static void a_fetch_takes_the_oldest_run_from_the_first_source_that_has_it(void 
     }
 }
 
-static void the_last_gap_spans_all_further_ones(void **state)
+static void the_smallest_of_too_many_gaps_are_merged(void **state)
 {
     (void)state;
-    for (uint64_t number = 2; number <= 80; number += 2)
+    for (uint64_t number = 12; number <= 50; number += 2)
         lack(1, number, number);
-    assert_int_equal(of(1)->gaps.of[PAYLOAD_GAPS_MAX - 1].first, 2 * PAYLOAD_GAPS_MAX);
-    assert_int_equal(payload_gaps_last(&of(1)->gaps), 80);
+    for (uint64_t number = 52; number <= 90; number++)
+        lack(1, number, number);
+    lack(1, 92, 92);
+    assert_memory_equal(&of(1)->gaps.of[0], (&(struct payload_gap){12, 14, 1}), sizeof(struct payload_gap));
+    assert_memory_equal(&of(1)->gaps.of[14], (&(struct payload_gap){52, 90, 0}), sizeof(struct payload_gap));
+    assert_int_equal(payload_gaps_last(&of(1)->gaps, 91), 90);
+    assert_int_equal(payload_copies_count(&all).awaited.count, 48); /* The six mixed gaps are left out. */
 }
 
 static void a_senseless_report_ends_the_count_all_the_same(void **state)
 {
     (void)state;
-    *of(2) = (struct payload_holdings){
-        .state = HOLDINGS_KNOWN, .top = UINT64_MAX, .gaps.of = {{UINT64_MAX, 5}, {90, UINT64_MAX}, {0, 30}, {50, 40}}};
+    *of(2) = (struct payload_holdings){.state = HOLDINGS_KNOWN,
+                                       .top = UINT64_MAX,
+                                       .gaps.of = {{UINT64_MAX, 5, 0}, {90, UINT64_MAX, 0}, {0, 30, 0}, {50, 40, 0}}};
     assert_tally(payload_copies_count(&all).awaited, 31, 11, 100);
 }
 
@@ -258,9 +266,9 @@ int main(void)
         TEST(a_dead_voter_has_no_copy_and_can_be_removed),
         TEST(spare_copies_let_maintenance_go_on),
         TEST(a_non_voter_is_needed_only_as_the_last_source),
-        TEST(a_standby_waits_for_its_own_payloads_and_a_replica_does_not),
+        TEST(only_a_non_voter_itself_waits_for_its_payloads),
         TEST(a_fetch_takes_the_oldest_run_from_the_first_source_that_has_it),
-        TEST(the_last_gap_spans_all_further_ones),
+        TEST(the_smallest_of_too_many_gaps_are_merged),
         TEST(a_senseless_report_ends_the_count_all_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
