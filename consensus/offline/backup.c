@@ -187,7 +187,8 @@ static int copy_and_check(struct copy *c, struct copy_check *check)
         if (code != EXIT_DONE || copy_check_is_whole(check) || !c->is_backup || attempt == ATTEMPTS_MAX ||
             copy_measure_storage(c->from_fd).changed_ns == changed_ns)
             return code;
-        printf("The storage has changed during the copy, which is repeated.\n");
+        if (attempt == 1)
+            printf("The copy is not whole. It is repeated, in case the running conductor is the cause.\n");
         copy_check_close(check);
     }
 }
@@ -209,7 +210,8 @@ static int accept_loss(const struct copy *c, const struct copy_check *check)
         fprintf(stderr,
                 "No backup was made. A member that is new, or has found damage, fetches the missing payloads "
                 "from the others: wait until conductorctl wait-ready succeeds on it, or back up another member. "
-                "If no better storage is left, add --force to keep the copy as it is.\n");
+                "If doctor says that no member has them, or no better storage is left, add --force to keep the copy as "
+                "it is.\n");
     else
         fprintf(stderr, "Nothing was restored. Use another backup, or add --force to restore this one without those "
                         "blocks. A running cluster sends them again. Otherwise only L1 or an execution client can "

@@ -91,20 +91,6 @@ static void print_lost_log(const struct copy_check *check)
         fprintf(stderr, "all blocks.\n");
 }
 
-static void print_lacking(const struct payload_report *p)
-{
-    fprintf(stderr, "  The payloads of %" PRIu64 " unsafe blocks are missing or damaged: blocks", p->lacking);
-    uint64_t spanned = 0;
-    for (unsigned i = 0; i < p->range_count; i++) {
-        const struct block_range *r = &p->ranges[i];
-        spanned += r->last - r->first + 1;
-        fprintf(stderr, "%s %s%" PRIu64, i > 0 ? "," : "", spanned > p->lacking ? "and some of " : "", r->first);
-        if (r->last > r->first)
-            fprintf(stderr, " to %" PRIu64, r->last);
-    }
-    fprintf(stderr, ".\n");
-}
-
 void copy_check_print(const struct copy_check *check, const char *original)
 {
     if (check->is_usable)
@@ -118,5 +104,5 @@ void copy_check_print(const struct copy_check *check, const char *original)
     if (check->is_usable && !has_whole_log(check))
         print_lost_log(check);
     if (check->payloads.lacking > 0)
-        print_lacking(&check->payloads);
+        payloads_print_lacking(&check->payloads);
 }

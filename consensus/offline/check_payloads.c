@@ -1,11 +1,15 @@
 #include "consensus/offline/check_payloads.h"
 
+#include "consensus/disk/inode_file.h"
 #include "consensus/disk/retention/eviction_note.h"
 #include "consensus/entries/level.h"
 #include "consensus/offline/read_records.h"
 #include "shared/base/min_max.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
 
 /* A block can have several records, of which the best one counts. */
 enum payload_state { PAYLOAD_ABSENT, PAYLOAD_DAMAGED, PAYLOAD_INTACT };
@@ -52,7 +56,9 @@ static uint64_t find_evicted(const struct census *c, int dir_fd, bool *ret_is_kn
 {
     uint64_t noted = 0, absent = 0;
     const int rc = eviction_note_read(dir_fd, &noted);
-    *ret_is_known = rc != -ENOENT && block_index_level(c->index) >= LEVEL_SAFE_MARKS;
+    /* Every release that writes the file of inodes also writes the note, so such a copy has lost it. */
+    const bool should_have_note = rc != -ENOENT || faccessat(dir_fd, INODE_FILE, F_OK, 0) == 0;
+    *ret_is_known = should_have_note && block_index_level(c->index) >= LEVEL_SAFE_MARKS;
     if (*ret_is_known)
         return rc == 0 ? noted : 0;
     while (absent < c->count && c->states[absent] == PAYLOAD_ABSENT)
@@ -115,4 +121,18 @@ int payloads_check(const struct offline_storage *s, uint64_t salt, int dir_fd, i
         judge(&c, dir_fd, ret_report);
     free(c.states);
     return code;
+}
+
+void payloads_print_lacking(const struct payload_report *p)
+{
+    fprintf(stderr, "  The payloads of %" PRIu64 " unsafe blocks are missing or damaged: blocks", p->lacking);
+    uint64_t spanned = 0;
+    for (unsigned i = 0; i < p->range_count; i++) {
+        const struct block_range *r = &p->ranges[i];
+        spanned += r->last - r->first + 1;
+        fprintf(stderr, "%s %s%" PRIu64, i > 0 ? "," : "", spanned > p->lacking ? "and some of " : "", r->first);
+        if (r->last > r->first)
+            fprintf(stderr, " to %" PRIu64, r->last);
+    }
+    fprintf(stderr, ".\n");
 }

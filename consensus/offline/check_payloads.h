@@ -28,5 +28,7 @@ struct payload_report {
  * well, unless it is -1. Returns an exit code, which is EXIT_DONE even if payloads are lacking. */
 int payloads_check(const struct offline_storage *s, uint64_t salt, int dir_fd, int other_fd,
                    struct payload_report *ret_report);
+/* Prints a line to stderr that names the lacking payloads, of which there must be some. */
+void payloads_print_lacking(const struct payload_report *p);
 
 #endif

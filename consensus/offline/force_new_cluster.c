@@ -1,12 +1,16 @@
 #include "consensus/offline/force_new_cluster.h"
 
 #include "consensus/disk/event_file.h"
+#include "consensus/disk/identity_file.h"
 #include "consensus/entries/configuration.h"
 #include "consensus/entries/identity.h"
 #include "consensus/offline/backup.h"
+#include "consensus/offline/check_payloads.h"
+#include "shared/base/fd.h"
 #include "shared/base/prompt.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -107,6 +111,26 @@ static void record_event(const struct force *f)
     event_file_append(f->dir, &r);
 }
 
+/* The members of the old cluster cannot give the new one any payload, so this is the last moment to get them. A dry run
+ * works on a copy inside the storage, which leaves the retained files where they are. */
+static void print_lacking_payloads(const struct force *f, enum offline_mode mode)
+{
+    struct identity_file identity;
+    struct payload_report report;
+    int dir_fd = open(f->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int other_fd = mode == OFFLINE_DRY_RUN ? openat(dir_fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    (void)fflush(stdout);
+    if (identity_file_read(&identity, dir_fd) == 0 &&
+        payloads_check(&f->log, identity.salt, dir_fd, other_fd, &report) == EXIT_DONE && report.lacking > 0) {
+        fprintf(stderr, "A new cluster from this server could not replay all unsafe blocks:\n");
+        payloads_print_lacking(&report);
+        fprintf(stderr, "If another survivor has them, first start both conductors, which fetch payloads even without "
+                        "a quorum. Stop them when conductorctl status --verbose no longer shows a fetch.\n");
+    }
+    fd_close(&dir_fd);
+    fd_close(&other_fd);
+}
+
 static int run(struct force *f, enum offline_mode mode)
 {
     int code = find_members(f);
@@ -118,6 +142,7 @@ static int run(struct force *f, enum offline_mode mode)
         return EXIT_DONE;
     }
     offline_print_cost(&f->log);
+    print_lacking_payloads(f, mode);
     if (mode == OFFLINE_DRY_RUN) {
         printf("This was a dry run: nothing was changed.\n");
         return EXIT_DONE;

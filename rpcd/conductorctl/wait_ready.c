@@ -3,6 +3,7 @@
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/status_reader/status_words.h"
 #include "shared/base/clock.h"
+#include "shared/base/min_max.h"
 #include "shared/base/redact.h"
 #include "shared/proto/ready_reason.h"
 
@@ -21,6 +22,7 @@
 /* The term in which the node was last seen leading, or 0, and the consensus head when that term was first seen. */
 struct turn {
     uint64_t term, first_number;
+    uint64_t ready_number; /* The newest block when the node was first seen ready, or 0. */
 };
 
 /* The leader's op-node counts too, because a conductor that has just started knows no consensus head until it has
@@ -31,7 +33,7 @@ static bool has_chain_begun(const struct conductor_status *s)
 }
 
 /* Each of the next three functions returns whether its goal is reached. If not, ret_why receives the reason. */
-static bool is_ready(const struct conductor_status *s, char ret_why[WHY_SIZE])
+static bool is_ready(const struct conductor_status *s, struct turn *turn, char ret_why[WHY_SIZE])
 {
     snprintf(ret_why, WHY_SIZE, "%s is not ready: %s%s%s", s->node, words_describe_node(s),
              s->health_text[0] != '\0' ? ": " : "", s->health_text);
@@ -43,8 +45,12 @@ static bool is_ready(const struct conductor_status *s, char ret_why[WHY_SIZE])
     snprintf(ret_why, WHY_SIZE, "%s cannot take over yet: its op-node has no head", s->node);
     if (!s->node_head.is_known && s->readiness != READY_WITNESS && has_chain_begun(s))
         return false;
-    /* The node can vote and lead without the older payloads, but the next step of a procedure could lose them. */
-    return !words_describe_awaited(s, ret_why);
+    /* The node can vote and lead without the older payloads, but the next step of a procedure could lose them.
+     * Later blocks are left out. A member with a slow disk always lacks a few of the newest, and the wait would not
+     * end. */
+    if (turn->ready_number == 0)
+        turn->ready_number = max_u64(s->consensus_head.number, s->retained.awaited.last);
+    return !words_describe_awaited(s, ret_why) || s->retained.awaited.first > turn->ready_number;
 }
 
 static bool is_leading(const struct conductor_status *s, char ret_why[WHY_SIZE])
@@ -66,7 +72,7 @@ static bool is_leading(const struct conductor_status *s, char ret_why[WHY_SIZE])
 static bool is_publishing(const struct conductor_status *s, struct turn *turn, char ret_why[WHY_SIZE])
 {
     if (s->is_leader && s->term != turn->term)
-        *turn = (struct turn){s->term, s->consensus_head.number};
+        *turn = (struct turn){.term = s->term, .first_number = s->consensus_head.number};
     if (!is_leading(s, ret_why))
         return false;
     snprintf(ret_why, WHY_SIZE, "%s leads, but no other member has received its new blocks by gossip", s->node);
@@ -83,7 +89,7 @@ static bool is_reached(const struct ctl_request *req, const struct conductor_sta
     }
     if (req->is_publishing)
         return is_publishing(s, turn, ret_why);
-    return req->is_leading ? is_leading(s, ret_why) : is_ready(s, ret_why);
+    return req->is_leading ? is_leading(s, ret_why) : is_ready(s, turn, ret_why);
 }
 
 static void print_success(const struct ctl_request *req, const struct conductor_status *s)
@@ -92,6 +98,10 @@ static void print_success(const struct ctl_request *req, const struct conductor_
         ctl_print(req, s->json);
     else if (req->is_publishing)
         printf("%s leads and publishes its blocks\n", s->node);
+    else if (!req->is_leading && s->retained.unavailable.count > 0)
+        printf("warning: no reachable member has the payloads of some unsafe blocks (see conductorctl doctor)\n"
+               "%s is ready\n",
+               s->node);
     else
         printf("%s %s\n", s->node, req->is_leading ? "leads and sequences" : "is ready");
 }

@@ -260,5 +260,6 @@ def test_described(clusters):
         shadow(d, clusters)
         # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence and holes.
         # superseded.py checks the description of another cluster, and guarded_orders.py that of an outside head.
+        # retention.py checks that of missing payloads.
         assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
-        assert set(d.types) - d.seen_types == {"BlockRange", "Evidence", "OtherCluster", "OutsideHead"}
+        assert set(d.types) - d.seen_types == {"BlockRange", "Blocks", "Evidence", "OtherCluster", "OutsideHead"}

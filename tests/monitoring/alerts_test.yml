@@ -22,6 +22,8 @@ tests:
       - {series: 'op_conductor_l1_endpoint{job="conductors",instance="a",state="silent"}', values: '0x185 1x15'}
       - {series: 'op_conductor_l1_endpoint_lag_blocks{job="conductors",instance="a"}', values: '5x200'}
       - {series: 'op_conductor_kept_capped{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_kept_below_quorum_blocks{job="conductors",instance="a"}', values: '0x200'}
+      - {series: 'op_conductor_kept_below_quorum_first_number{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_paused{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_certificates_refused{job="conductors",instance="a"}', values: '0x200'}
       - {series: 'op_conductor_stopped{job="conductors",instance="a"}', values: '0x200'}
@@ -129,6 +131,7 @@ tests:
       - {eval_time: 16m, alertname: OpConductorL1EndpointUseless}
       - {eval_time: 16m, alertname: OpConductorL1EndpointBehind}
       - {eval_time: 16m, alertname: OpConductorKeptBlocksCapped}
+      - {eval_time: 16m, alertname: OpConductorPayloadsBelowQuorum}
       - {eval_time: 16m, alertname: OpConductorNoSpare}
       - {eval_time: 16m, alertname: OpConductorUnhealthy}
       - {eval_time: 16m, alertname: OpConductorPeerLost}

@@ -84,8 +84,10 @@ def a_backup_names_what_it_lacks(s):
     assert "meta" in refusal("meta", os.unlink)
     assert "log tail is lost" in refusal(log, cut(logged[-1][0] + IN_BODY))
 
-    # Storage of 0.6.0 does not say what its cap has evicted, which can only be the oldest files.
     (whole / "evicted").unlink()
+    assert f"blocks {oldest[0][1]} to {oldest[-1][1]}." in refusal(kept[0], os.unlink)
+    # Storage of 0.6.0 does not say what its cap has evicted, which can only be the oldest files.
+    (whole / "inodes").unlink()
     assert f"blocks {middle[0][1]} to {middle[-1][1]}." in refusal(kept[1], os.unlink)
     (whole / kept[0]).unlink()
     assert f"no payloads up to block {oldest[-1][1]}" in node.ctl("restore", "--dry-run", whole, target)

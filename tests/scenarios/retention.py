@@ -4,6 +4,7 @@ import json
 import shutil
 
 from degraded.states import links
+from operate_discover import Described
 from safeguards import wait_finding
 from scene import cl, scenario
 
@@ -96,7 +97,8 @@ def a_dead_voter_is_removed_while_another_fetches(s):
         text = wait_finding(lead, "payloads_below_quorum")["text"]
         assert "the unsafe blocks " in text and "only 1" in text
         lead.ctl("remove", follower.name, "--yes")
-        assert lead.status()["kept"]["below_quorum"]
+        described = Described(lead)
+        assert described.call(lead, "conductor_status")["kept"]["below_quorum"] and "Blocks" in described.seen_types
         network.heal()
         lead.ctl("wait-ready", "--timeout", "30")
         assert "payloads_below_quorum" not in warnings_of(lead)
@@ -115,3 +117,24 @@ def payloads_beyond_the_retention_cap_hold_nothing_up(s):
     assert status["kept"]["blocks"] < status["unsafe_head"]["number"] - 10
     lead.ctl("demote", other.name, "--yes")
     assert "payloads_below_quorum" not in warnings_of(lead)
+
+
+@scenario(nodes=4, **UNSAFE)
+def survivors_fetch_payloads_before_a_cluster_is_forced(s):
+    """The forced cluster could not get them from the other survivor any more, so the dry run says what to do."""
+    s.c.wait_blocks(30, 60)
+    chosen, other, _ = s.others(s.c.wait_sequencer())
+    storage = chosen.raft_dir / chosen.name
+    replace_storage(s, chosen)
+    chosen.ctl("wait-ready", "--timeout", "50")
+    wait_vote(chosen)
+    s.c.wait_blocks(20, 60)
+    s.c.stop()
+    for path in storage.glob("*.kept"):
+        path.unlink()
+    assert "first start both conductors" in chosen.ctl("force-new-cluster", storage, "--dry-run")
+    s.start(chosen)
+    s.start(other)
+    cl.wait_for(lambda: (chosen.try_status() or {}).get("kept", {}).get("blocks", 0) > 30, 30, "the payloads")
+    s.c.stop()
+    assert "payloads of" not in chosen.ctl("force-new-cluster", storage, "--dry-run")

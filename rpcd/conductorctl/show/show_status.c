@@ -108,6 +108,9 @@ static void print_chain(FILE *out, const struct conductor_status *s)
         fprintf(out, LABEL "%" PRIu64 " payloads, %.1f of %.0f MB%s\n", "retained", s->retained.blocks,
                 (double)s->retained.bytes / 1e6, (double)s->retained.limit_bytes / 1e6,
                 s->retained.is_capped ? ", at the limit" SEE_DOCTOR : "");
+    char awaited[WORDS_AWAITED_SIZE];
+    if (words_describe_awaited(s, awaited))
+        fprintf(out, LABEL "%s\n", "fetch", awaited);
 }
 
 static void print_conductor(FILE *out, const struct conductor_status *s)
