@@ -55,6 +55,7 @@ def a_backup_names_what_it_lacks(s):
         old_state.fill_a_file(s.c)
     node = s.c.wait_sequencer()
     cl.wait_for(lambda: len(list(storage_of(node).glob("*.kept"))) == 3, 30, "three retained files")
+    s.wait_moving(3)  # A log that ends at its snapshot has nothing to lose.
     whole, copy, target = s.c.dir / "backup", s.c.dir / "copy", s.c.dir / node.name
     assert "checked" in node.ctl("backup", storage_of(node), whole)
     s.c.stop()

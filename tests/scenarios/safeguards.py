@@ -151,8 +151,8 @@ def a_voter_with_a_hung_disk_can_be_removed(s):
     disk.set(1500)
     time.sleep(12)
     # The slow node needs a snapshot now and then, and hears of its own lag later than the leader, which decides.
-    cl.wait_for(lambda: lead.status()["servers"][2]["log_lag_ms"] < 9000, 60, "the slow node to catch up")
     for words in (["wait-ready", "--node", node.name], ["drain", follower.name], ["undrain", follower.name]):
+        cl.wait_for(lambda: lead.status()["servers"][2]["log_lag_ms"] < 8000, 60, "the slow node to catch up")
         assert "warning" not in lead.ctl(*words)
     disk.set(600_000)
     assert node.name in wait_finding(lead, "disk_hangs")["text"]
