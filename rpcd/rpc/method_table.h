@@ -53,6 +53,12 @@ enum method_kind {
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \
     X(RESTART_WORKER, "conductor_restartWorker", "s", KIND_OWN, OPERATE, ask_supervisor)                               \
+    X(MOVE_BATCHER, "conductor_moveBatcher", "?s", KIND_LEADER, OPERATE, ask_supervisor)                               \
+    X(RESTART_BATCHER, "conductor_restartBatcher", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
+    X(FLUSH_BATCHER, "conductor_flushBatcher", "", KIND_LEADER, OPERATE, ask_supervisor)                               \
+    X(STOP_BATCHER, "conductor_stopBatcher", "", KIND_LEADER, OPERATE, submit_order)                                   \
+    X(START_BATCHER, "conductor_startBatcher", "", KIND_LEADER, OPERATE, submit_order)                                 \
+    X(TAKE_BATCHER, "conductor_takeBatcher", "", KIND_OWN, OPERATE, ask_supervisor)                                    \
     X(ADD_VOTER, "conductor_addServerAsVoter", "ss?u", KIND_LEADER, OPERATE, change_member)                            \
     X(ADD_NONVOTER, "conductor_addServerAsNonvoter", "ss?u", KIND_LEADER, OPERATE, change_member)                      \
     X(REMOVE_SERVER, "conductor_removeServer", "s?ub", KIND_LEADER, OPERATE, change_member)                            \

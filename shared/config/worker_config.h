@@ -83,6 +83,7 @@ struct config_healthd {
     char l1_proxy[CONFIG_URL_SIZE]; /* The HTTPS proxy for l1_rpc, or "" to connect directly. */
     char no_proxy[CONFIG_HOST_LIST_SIZE];
     char engine_rpc[CONFIG_URL_SIZE];
+    char batcher_rpc[CONFIG_URL_SIZE]; /* The admin API of the managed op-batcher, if this node is a candidate. */
     uint8_t engine_secret[JWT_SECRET_BYTES];
     uint64_t interval_ms;
     uint64_t unsafe_interval_ms;
@@ -129,7 +130,8 @@ struct config_rpcd {
      * secret, and tokens derived from any of the secrets are accepted. */
     uint32_t jwt_secret_count;
     uint8_t jwt_secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
-    char node_token[RPC_TOKEN_SIZE]; /* The token with which the managed op-node authenticates. */
+    char node_token[RPC_TOKEN_SIZE];    /* The token with which the managed op-node authenticates. */
+    char batcher_token[RPC_TOKEN_SIZE]; /* The same for the managed op-batcher, which it also identifies. */
     struct origin_list allowed_origins;
     struct config_tls tls; /* The RPC port's certificate and key, without CA certificates. */
 };

@@ -2,6 +2,7 @@
 #ifndef OC_SHARED_PROTO_MESSAGES_SUPERVISOR_HEALTHD_H
 #define OC_SHARED_PROTO_MESSAGES_SUPERVISOR_HEALTHD_H
 
+#include "shared/proto/batcher_report.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/client_report.h"
 #include "shared/proto/health_reason.h"
@@ -67,6 +68,11 @@ struct msg_clock {
     uint32_t is_trusted;
     uint32_t reserved;
     int64_t offset_ms; /* How far this machine's clock is ahead of the median of the members' clocks. */
+};
+
+struct msg_batcher_duties {
+    uint64_t watches_account;         /* The cluster knows of an op-batcher, managed or not. */
+    struct batcher_throttle throttle; /* The managed op-batcher's limits, for this node's execution client. */
 };
 
 struct msg_node_event {

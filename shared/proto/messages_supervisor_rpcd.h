@@ -2,6 +2,7 @@
 #ifndef OC_SHARED_PROTO_MESSAGES_SUPERVISOR_RPCD_H
 #define OC_SHARED_PROTO_MESSAGES_SUPERVISOR_RPCD_H
 
+#include "shared/proto/batcher_report.h"
 #include "shared/proto/messages_common.h"
 #include "shared/proto/orders.h"
 
@@ -19,7 +20,11 @@ enum admin_verb {
     ADMIN_NODE_RESTART,
     ADMIN_RESTART_WORKER, /* Restarts the worker whose role msg_admin.id names. */
     ADMIN_MIGRATE,        /* Lets the cluster succeed this node's single sequencer. */
-    ADMIN_ABORT_MIGRATION
+    ADMIN_ABORT_MIGRATION,
+    ADMIN_BATCHER_MOVE, /* Moves op-batcher to the member in msg_admin.id, or to the best other one if that is "". */
+    ADMIN_BATCHER_RESTART,
+    ADMIN_BATCHER_FLUSH,
+    ADMIN_BATCHER_TAKE /* Runs op-batcher on this member, which has no leader. */
 };
 
 struct msg_admin {
@@ -50,6 +55,18 @@ struct msg_note {
 
 struct msg_miner_answer {
     int64_t error; /* The JSON-RPC error code if op-batcher exits on it, and otherwise 0. */
+};
+
+/* What op-batcher has done since the last such message. */
+struct msg_batcher_calls {
+    uint32_t is_managed;
+    uint32_t has_twins;               /* Two unmanaged instances load the same blocks. */
+    uint64_t loaded_number;           /* The last further block that it has loaded, or 0. */
+    struct batcher_throttle throttle; /* Only for the managed one. */
+};
+
+struct msg_batcher_refused {
+    uint64_t refusal; /* An enum batcher_refusal. */
 };
 
 /* Asks for the output of the managed op-node. */

@@ -5,6 +5,7 @@
 
 #include "shared/base/time_limits.h"
 #include "shared/proto/attempt_report.h"
+#include "shared/proto/batcher_report.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/failover_report.h"
 #include "shared/proto/health_reason.h"
@@ -31,6 +32,9 @@ enum eligibility {
     ELIGIBILITY_FULL,
     ELIGIBILITY_COUNT
 };
+
+/* Whether a load balancer has lately polled GET /leader on a node. The values are sent to peers. */
+enum proxy_polls { PROXY_POLLS_UNKNOWN, PROXY_POLLS_ABSENT, PROXY_POLLS_ARRIVE, PROXY_POLLS_COUNT };
 
 /* What a node reports about itself so that the voters can be ranked (supervisor/conductor/decide/ranking.h). */
 struct rank_inputs {
@@ -90,6 +94,8 @@ struct msg_status_report {
     struct outlook_report outlook;
     struct outside_report outside;
     struct payload_holdings payloads; /* Consensus sets this field. */
+    struct batcher_report batcher;
+    uint64_t proxy_polls; /* An enum proxy_polls. */
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -136,6 +136,8 @@ struct page_consensus {
     uint64_t tls_refused_total;     /* The connections of other conductors that were refused for a TLS reason. */
     uint64_t level, highest_level;  /* The cluster's feature level, and the highest one that this release supports. */
     uint64_t withholds_blocks;      /* The halt keeps the unsafe blocks from op-batcher. */
+    uint64_t is_batcher_stopped;    /* By conductorctl batcher stop. */
+    uint64_t is_forced;             /* No block was committed since force-new-cluster ran on this node. */
     struct halt halt;
     struct outside_head outside_head; /* According to the leader. */
     struct other_cluster_report other_cluster;
