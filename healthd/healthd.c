@@ -1,5 +1,7 @@
 #include "healthd/healthd.h"
 
+#include "healthd/batcher/account_watch.h"
+#include "healthd/batcher/batcher_calls.h"
 #include "healthd/checks/engine_probe.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/commands/op_node_commands.h"
@@ -11,6 +13,9 @@
 
 #include <stdlib.h>
 
+/* A node whose head is older may not know the current key of op-batcher. */
+#define CURRENT_HEAD_S 3600
+
 struct healthd {
     struct healthd_output output;
     struct monitor *monitor;
@@ -18,6 +23,9 @@ struct healthd {
     struct commands *commands;
     struct l1_watch *l1; /* NULL without --l1.rpc. */
     struct engine_probe engine;
+    struct batcher_calls batcher;
+    struct account_watch account;
+    bool watches_account;
     bool is_witness;
     uint32_t client_kind; /* The enum client_kind in the last health report. */
     struct log_repeat result_log;
@@ -112,6 +120,18 @@ static void on_connection_lost(void *ctx)
     monitor_note_connection_lost(d->monitor, clock_mono_ns());
 }
 
+static void on_miner_answer(void *ctx, int64_t error)
+{
+    struct healthd *d = ctx;
+    d->output.send(d->output.ctx, MSG_MINER_ANSWER, 0, &(struct msg_miner_answer){.error = error});
+}
+
+static void on_account(void *ctx, const struct batcher_account *account)
+{
+    struct healthd *d = ctx;
+    d->output.send(d->output.ctx, MSG_BATCHER_ACCOUNT, 0, account);
+}
+
 struct healthd *healthd_new(struct outbound *outbound, const struct config_healthd *config,
                             const struct healthd_output *output)
 {
@@ -124,6 +144,10 @@ struct healthd *healthd_new(struct outbound *outbound, const struct config_healt
     d->monitor = monitor_new(outbound, config, clock_mono_ns(), on_health, d);
     d->l1 = config->l1_rpc[0] != '\0' ? l1_watch_new(outbound, config->l1_rpc, on_l1, d) : NULL;
     d->engine = (struct engine_probe){.outbound = outbound, .url = config->is_witness ? "" : config->engine_rpc};
+    d->batcher =
+        (struct batcher_calls){.outbound = outbound, .config = config, .miner_answered = on_miner_answer, .ctx = d};
+    d->account = (struct account_watch){
+        .outbound = outbound, .execution_rpc = config->execution_rpc, .l1 = d->l1, .report = on_account, .ctx = d};
     d->is_witness = config->is_witness != 0;
     if (d->commands == NULL || d->monitor == NULL || (d->l1 == NULL && config->l1_rpc[0] != '\0')) {
         healthd_free(d);
@@ -144,6 +168,8 @@ void healthd_free(struct healthd *d)
     commands_free(d->commands);
     monitor_free(d->monitor);
     rpc_cancel(d->engine.call);
+    batcher_calls_cancel(&d->batcher);
+    rpc_cancel(d->account.address_call);
     l1_watch_free(d->l1);
     free(d);
 }
@@ -168,6 +194,14 @@ static void handle_command(struct healthd *d, uint64_t request_id, const struct 
     }
 }
 
+static void take_batcher_duties(struct healthd *d, const struct msg_batcher_duties *duties)
+{
+    batcher_calls_set_throttle(&d->batcher, &duties->throttle);
+    d->watches_account = duties->watches_account != 0 && d->l1 != NULL && !d->is_witness;
+    if (!d->watches_account)
+        account_watch_stop(&d->account);
+}
+
 void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
     uint64_t now_ns = clock_mono_ns();
@@ -184,12 +218,27 @@ void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t requ
             l1_watch_set_query(d->l1, body);
     } else if (type == MSG_NODE_CMD) {
         handle_command(d, request_id, body, fd, now_ns);
+    } else if (type == MSG_BATCHER_DUTIES) {
+        take_batcher_duties(d, body);
+    } else if (type == MSG_BATCHER_FLUSH) {
+        batcher_calls_flush(&d->batcher);
     }
 }
 
 void healthd_note_settings(struct healthd *d)
 {
     monitor_note_settings(d->monitor);
+}
+
+static uint64_t tick_batcher(struct healthd *d, uint64_t now_ns)
+{
+    const struct msg_health *health = &monitor_page(d->monitor)->last;
+    const uint64_t calls_ns = batcher_calls_tick(&d->batcher, now_ns);
+    if (!d->watches_account)
+        return calls_ns;
+    const bool is_current = health->el_syncing != NODE_YES &&
+                            saturating_sub(clock_wall_ms() / 1000, health->unsafe_timestamp) < CURRENT_HEAD_S;
+    return min_u64(calls_ns, account_watch_tick(&d->account, is_current, now_ns));
 }
 
 uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
@@ -200,7 +249,8 @@ uint64_t healthd_tick(struct healthd *d, uint64_t now_ns)
     monitor_set_engine(d->monitor, d->engine.state);
     uint64_t monitor_ns = d->is_witness ? UINT64_MAX : monitor_tick(d->monitor, now_ns);
     uint64_t l1_ns = d->l1 != NULL ? l1_watch_tick(d->l1, now_ns) : UINT64_MAX;
-    return min_u64(min_u64(commands_ns, monitor_ns), min_u64(l1_ns, engine_ns));
+    uint64_t batcher_ns = tick_batcher(d, now_ns);
+    return min_u64(min_u64(commands_ns, monitor_ns), min_u64(min_u64(l1_ns, engine_ns), batcher_ns));
 }
 
 bool healthd_is_idle(const struct healthd *d)

@@ -140,7 +140,8 @@ static void before_sleep(uv_prepare_t *prepare)
 static void enter_sandbox(const struct config_healthd *c)
 {
     const struct sandbox_needs needs = {.urls = {c->node_rpc, c->execution_rpc, c->supervisor_rpc, c->el_p2p_rpc,
-                                                 c->boost_next_url, c->l1_rpc, c->l1_proxy, c->engine_rpc}};
+                                                 c->boost_next_url, c->l1_rpc, c->l1_proxy, c->engine_rpc,
+                                                 c->batcher_rpc}};
     authorities_load_for(needs.urls, SANDBOX_URLS_MAX);
     sandbox_enter(&needs);
 }

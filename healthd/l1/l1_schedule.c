@@ -28,6 +28,11 @@ void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms)
     s->refilled_ms = before_ms + cost_ms;
 }
 
+bool l1_schedule_is_tight(const struct l1_schedule *s, uint64_t now_ms)
+{
+    return s->refilled_ms > now_ms + BURST_MS / 2;
+}
+
 /* The backoff doubles with each failure. Its maximum is lower while a reorg is suspected, because the chain may be
  * stalled until --l1.rpc responds. A provider's Retry-After delay is capped too. That delay may extend until a monthly
  * quota renews, but the operator can buy a larger quota long before then. */

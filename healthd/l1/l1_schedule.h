@@ -47,6 +47,8 @@ struct l1_schedule {
 };
 
 void l1_schedule_note_request(struct l1_schedule *s, uint64_t now_ms);
+/* Returns whether the checks have used so much of the budget that a further request would soon delay them. */
+bool l1_schedule_is_tight(const struct l1_schedule *s, uint64_t now_ms);
 /* Returns how long to wait after the last failed check, or 0 if the last check succeeded. */
 uint64_t l1_schedule_backoff_ms(const struct l1_schedule *s);
 uint64_t l1_schedule_due_ms(const struct l1_schedule *s, enum l1_trigger trigger);

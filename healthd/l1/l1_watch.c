@@ -46,6 +46,11 @@ struct l1_watch {
     size_t position; /* The position in `asked` of the origin that is being requested. */
     size_t low, end; /* The positions in `asked` that remain in the search for the first reorged origin. */
     bool is_any_replaced;
+    struct l1_tip tip;
+    /* The request for another module (l1_watch_ask). */
+    struct rpc_call *other_call;
+    rpc_done_fn other_done;
+    void *other_ctx;
 };
 
 static uint64_t read_clock_ms(void)
@@ -249,6 +254,8 @@ static void on_head(void *ctx, const struct rpc_answer *a)
         return;
     }
     (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "timestamp"), &w->head_timestamp);
+    w->tip = (struct l1_tip){.number = w->found.head.number};
+    (void)rpc_get_quantity(cJSON_GetObjectItemCaseSensitive(a->result, "baseFeePerGas"), &w->tip.base_fee_wei);
     if (last_timestamp != 0 && w->head_timestamp >= last_timestamp && w->found.head.number > last_number)
         w->schedule.block_ms = (w->head_timestamp - last_timestamp) * 1000 / (w->found.head.number - last_number);
     /* If exactly one L1 block was missed since the last check, fetch it, so that the endpoint's recent heads (w->heads)
@@ -308,8 +315,10 @@ struct l1_watch *l1_watch_new(struct outbound *h, const char *url, l1_watch_fn c
 
 void l1_watch_free(struct l1_watch *w)
 {
-    if (w != NULL)
-        rpc_cancel(w->call);
+    if (w == NULL)
+        return;
+    rpc_cancel(w->call);
+    rpc_cancel(w->other_call);
     free(w);
 }
 
@@ -351,4 +360,28 @@ uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns)
     if (now_ms < w->expires_ms)
         next_ns = min_u64(next_ns, w->expires_ms * MS_NS);
     return next_ns;
+}
+
+bool l1_watch_is_free(const struct l1_watch *w, bool can_wait, struct l1_tip *ret_tip)
+{
+    *ret_tip = w->tip;
+    return w->state == L1_ENDPOINT_OK && w->call == NULL && w->other_call == NULL && w->schedule.failures == 0 &&
+           !w->schedule.is_urgent && !(can_wait && l1_schedule_is_tight(&w->schedule, read_clock_ms()));
+}
+
+static void on_other_answer(void *ctx, const struct rpc_answer *a)
+{
+    struct l1_watch *w = ctx;
+    w->other_call = NULL;
+    if (l1_error_quota_code(a) != 0)
+        fail(w, a);
+    w->other_done(w->other_ctx, a);
+}
+
+void l1_watch_ask(struct l1_watch *w, const char *method, const char *params, rpc_done_fn done, void *ctx)
+{
+    l1_schedule_note_request(&w->schedule, read_clock_ms());
+    w->other_done = done;
+    w->other_ctx = ctx;
+    w->other_call = rpc_start(w->outbound, w->url, method, params, CALL_TIMEOUT_MS, on_other_answer, w);
 }

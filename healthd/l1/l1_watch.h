@@ -20,6 +20,7 @@
 
 #include "shared/outbound/outbound.h"
 
+#include "healthd/rpc/jsonrpc.h"
 #include "shared/proto/chain_facts.h"
 
 /* How long the last view of L1 stays valid after the next routine check was due, if no check succeeds. */
@@ -40,5 +41,19 @@ void l1_watch_set_query(struct l1_watch *w, const struct msg_evidence_query *que
 /* Expires an old view of L1, and starts a check if one is due. Returns the monotonic time by which l1_watch_tick must
  * be called again. */
 uint64_t l1_watch_tick(struct l1_watch *w, uint64_t now_ns);
+
+/* The endpoint's newest block. */
+struct l1_tip {
+    uint64_t number;
+    uint64_t base_fee_wei; /* 0 if the header has none. */
+};
+
+/* Returns whether the endpoint can take a request for another module now. It cannot while a check is in progress, a
+ * reorg is suspected or the watch backs off, or if it is on another network. A request that `can_wait` also
+ * yields to a tight budget. */
+bool l1_watch_is_free(const struct l1_watch *w, bool can_wait, struct l1_tip *ret_tip);
+/* Makes such a request, at the expense of the same budget. A rate limit starts the backoff, but no other failure
+ * concerns the watch, and no check waits for the answer. */
+void l1_watch_ask(struct l1_watch *w, const char *method, const char *params, rpc_done_fn done, void *ctx);
 
 #endif

@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-#define SANDBOX_URLS_MAX 8
+#define SANDBOX_URLS_MAX 9
 
 struct sandbox_needs {
     bool serves; /* The worker accepts connections. */

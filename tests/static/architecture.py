@@ -96,6 +96,7 @@ MAY_INCLUDE = {
         "commands": "rpc",
         "l1": "rpc",
         "checks": "l1 rpc",
+        "batcher": "l1 rpc",
     },
     "rpcd": {
         "status_reader": "",

@@ -46,6 +46,17 @@ struct rpc_call *stub_start(struct outbound *h, const char *url, const char *met
                             uint64_t timeout_ms, rpc_done_fn done, void *ctx)
 {
     (void)h, (void)url, (void)timeout_ms;
+    if (strcmp(method, "eth_call") == 0) {
+        l1.address_done = done;
+        return (struct rpc_call *)&l1;
+    }
+    if (strcmp(method, "eth_getBalance") == 0) {
+        snprintf(l1.balance_params, sizeof l1.balance_params, "%s", params);
+        l1.balance_done = done;
+        l1.requests++;
+        l1.readings++;
+        return (struct rpc_call *)&l1;
+    }
     assert_true(l1.done == NULL);
     assert_string_equal(method, strcmp(params, "[]") == 0 ? "eth_chainId" : "eth_getBlockByNumber");
     snprintf(l1.params, sizeof l1.params, "%s", params);
@@ -88,11 +99,28 @@ static cJSON *make_result(void)
     return cJSON_Parse(l1.block_result != NULL ? l1.block_result : number == l1.lacks ? "null" : json);
 }
 
+static bool answer_once(rpc_done_fn *pending, void *ctx, const char *text, const struct rpc_answer *error)
+{
+    const rpc_done_fn done = *pending;
+    if (done == NULL)
+        return false;
+    cJSON *result = cJSON_CreateString(text);
+    *pending = NULL;
+    done(ctx, error->rc != NODE_OK ? error : &(struct rpc_answer){.text = "", .result = result});
+    cJSON_Delete(result);
+    return true;
+}
+
 unsigned pass(uint64_t ms)
 {
     const unsigned before = l1.requests;
     for (const uint64_t end_ms = l1.now_ms + ms;;) {
-        const uint64_t wake_ms = l1_watch_tick(l1.watch, clock_mono_ns()) / MS_NS;
+        uint64_t wake_ms = l1_watch_tick(l1.watch, clock_mono_ns()) / MS_NS;
+        if (l1.account_watch.l1 != NULL)
+            wake_ms = min_u64(wake_ms, account_watch_tick(&l1.account_watch, true, clock_mono_ns()) / MS_NS);
+        if (answer_once(&l1.address_done, &l1.account_watch, l1.batcher_result, &(struct rpc_answer){0}) ||
+            answer_once(&l1.balance_done, l1.watch, l1.balance_result, &l1.balance_error))
+            continue;
         const rpc_done_fn done = l1.done;
         assert_true(wake_ms > l1.now_ms);
         if (done != NULL && !l1.hangs) {
@@ -171,6 +199,19 @@ void suspect_reorg(void)
 {
     l1.query.suspects_reorg = 1;
     l1_watch_set_query(l1.watch, &l1.query);
+}
+
+static void on_account(void *ctx, const struct batcher_account *account)
+{
+    (void)ctx;
+    l1.account = *account;
+}
+
+void watch_account(void)
+{
+    l1.batcher_result = "0x000000000000000000000000aa000000000000000000000000000000000000b1";
+    l1.balance_result = "0xde0b6b3a7640000";
+    l1.account_watch = (struct account_watch){.execution_rpc = "", .l1 = l1.watch, .report = on_account};
 }
 
 void expect_view(uint64_t confirmed, uint64_t lost)

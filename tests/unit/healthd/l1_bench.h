@@ -3,6 +3,7 @@
 #ifndef TEST_L1_BENCH_H
 #define TEST_L1_BENCH_H
 
+#include "healthd/batcher/account_watch.h"
 #include "healthd/l1/l1_watch.h"
 #include "healthd/rpc/jsonrpc.h"
 
@@ -19,6 +20,14 @@ struct l1_bench {
     bool hangs, serves_old_origins;
     struct rpc_answer error;
     const char *block_result, *id_result;
+    /* op-batcher's account, which is watched once watch_account has been called. */
+    const char *batcher_result, *balance_result;
+    struct rpc_answer balance_error;
+    struct account_watch account_watch;
+    struct batcher_account account;
+    unsigned readings;
+    char balance_params[96];
+    rpc_done_fn address_done, balance_done;
     /* The request that is under way. */
     rpc_done_fn done;
     void *ctx;
@@ -45,6 +54,7 @@ int teardown(void **state);
 /* One check, after a sign of a reorg. */
 unsigned check(void);
 void suspect_reorg(void);
+void watch_account(void);
 void expect_view(uint64_t confirmed, uint64_t lost);
 
 #endif

@@ -71,6 +71,23 @@ static void test_a_day_on_a_fast_l1_stays_within_the_budget(void **state)
         expect_a_day_within_the_budget(state, BLOCKS_MS[i]);
 }
 
+static void test_the_balance_is_read_within_the_same_budget(void **state)
+{
+    static const uint64_t BLOCKS_MS[] = {12000, 2000};
+    const uint64_t for_ms = DAY_MS / 4;
+    for (size_t i = 0; i < COUNT(BLOCKS_MS) * COUNT(CLUSTERS); i++) {
+        (void)setup(state);
+        watch_account();
+        l1.block_ms = BLOCKS_MS[i / COUNT(CLUSTERS)];
+        const uint64_t outdated_ms = run_chain(&CLUSTERS[i % COUNT(CLUSTERS)], for_ms);
+        print_message("%5" PRIu64 " ms, %-18s: %5u requests, %u readings, head outdated for %" PRIu64 " ms at most\n",
+                      l1.block_ms, CLUSTERS[i % COUNT(CLUSTERS)].name, l1.requests, l1.readings, outdated_ms);
+        assert_in_range(l1.requests * (DAY_MS / for_ms), 1, l1.block_ms == 12000 ? 10000 : 45000);
+        assert_in_range(l1.readings, for_ms / 100000, for_ms / ACCOUNT_INTERVAL_MS + 1);
+        assert_in_range(outdated_ms, 0, i % COUNT(CLUSTERS) == 0 ? 0 : 2 * L1_PERIOD_MAX_MS);
+    }
+}
+
 static void test_a_reorg_does_not_wait_for_the_budget(void **state)
 {
     (void)state;
@@ -93,6 +110,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest campaign[] = {T(test_a_day_on_a_fast_l1_stays_within_the_budget)};
     const struct CMUnitTest tests[] = {
         T(test_a_day_stays_within_the_budget),
+        T(test_the_balance_is_read_within_the_same_budget),
         T(test_a_reorg_does_not_wait_for_the_budget),
     };
     if (argc > 1 && strcmp(argv[1], "--campaign") == 0)
