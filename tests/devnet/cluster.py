@@ -253,10 +253,11 @@ class Node:
         self.dir.mkdir(parents=True, exist_ok=True)
         if self.cluster.l1_rpc:
             extra = [f"--l1.rpc={self.l1_url(extra)}", *extra]
+        batcher = self.cluster.batchers.environment(self, extra) if self.cluster.batchers else {}
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(self.command(bootstrap, extra, sim_extra), stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log, start_new_session=True,
-                                            env={**os.environ, **(self.preloaded.env if self.preloaded else {})})
+                                            env={**os.environ, **batcher, **(self.preloaded.env if self.preloaded else {})})
         self.note_pids()
 
     def note_pids(self):
@@ -378,6 +379,7 @@ class Cluster:
     timing = ()  # flags for all conductors, which any other flag overrides: see clusters.py
     secret = None  # of the RPC: see use_tokens
     l1_rpc = False  # conductors that start from now on get --l1.rpc
+    batchers = None  # see batchers.py
     engine_rpc = False  # see use_engine_api
     like = LIKES[0]  # the client that simulators which start from now on are like
     true_l1 = None  # the node whose L1 is the canonical one; None: what most nodes were told
@@ -543,6 +545,8 @@ class Cluster:
         return [n.wait_stopped() for n in self.nodes]
 
     def destroy(self):
+        if self.batchers:
+            self.batchers.stop_unmanaged()
         for n in self.nodes:
             if n.running():
                 n.kill_tree()

@@ -10,6 +10,7 @@ import tempfile
 import time
 
 import cluster as cl
+from batchers import Batchers
 from outside import OutsideNode
 
 # The two timing profiles. With the product's defaults, a leader that is starved for 450 ms loses an election, and one
@@ -66,9 +67,13 @@ class Clusters:
             c.destroy()
         check_logs(c)
 
-    def unstarted(self, kind=cl.Cluster, **options):
-        """A context with a cluster whose nodes the test starts itself. The options are those of `kind`."""
-        return self.managing(kind(self.directory(), bin_dir=self.bin_dir, **options))
+    def unstarted(self, kind=cl.Cluster, batchers=None, **options):
+        """A context with a cluster whose nodes the test starts itself. The options are those of `kind`, and
+        `batchers` has those of Batchers."""
+        c = kind(self.directory(), bin_dir=self.bin_dir, **options)
+        if batchers is not None:
+            Batchers(c, **batchers)
+        return self.managing(c)
 
     @contextlib.contextmanager
     def running(self, **options):

@@ -68,6 +68,7 @@ static const struct flag FLAGS[] = {
     {"fork", NULL, KIND_FORK, AT(fork), "shape of the payloads: ecotone or isthmus"},
     {"genesis-time", NULL, KIND_U64, AT(genesis_time), "seconds; must be the same on all nodes of a chain"},
     {"peer", NULL, KIND_PEER, 0, "op-node URL of another simulator (repeatable)"},
+    {"batches", NULL, KIND_STR, AT(batches_path), "file in which an op-batcher must post a block before it is safe"},
     {"lose-blocks", NULL, KIND_U64, AT(lose_blocks), "forget the newest N blocks at start"},
     {"sim", NULL, KIND_SWITCH, 0, "NAME=VALUE[@MS]: a misbehaviour, from the start or MS later (repeatable)"},
 };

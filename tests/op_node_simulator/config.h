@@ -23,6 +23,7 @@ struct config {
     const char *jwt_secret_path; /* NULL: the Engine API lets nobody in */
     const char *sync_mode;       /* NULL: that of `like` */
     const char *l1_url;          /* only there for a conductor to read */
+    const char *batches_path;    /* NULL: every block gets a batch, without an op-batcher */
     const char *peers[CONFIG_PEERS_MAX];
     uint32_t n_peers;
     const char *switches[CONFIG_SWITCHES_MAX]; /* NAME=VALUE[@MS] */

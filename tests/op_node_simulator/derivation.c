@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* A shorter step would make this timer the main cost of an idle simulator, and tests run dozens of them at once. */
 #define STEP_MS 50
@@ -104,12 +105,22 @@ const struct l1 *derivation_l1(const struct derivation *d, uint64_t *ret_number)
     return &d->l1;
 }
 
+/* The stand-in for op-batcher posts block n by writing its hash to the nth 32 bytes of a file that all nodes read. */
+static bool is_posted(const struct sim *s, const struct block_ref *b)
+{
+    uint8_t hash[32];
+    return pread(s->batches_fd, hash, sizeof hash, (off_t)(b->number * sizeof hash)) == sizeof hash &&
+           memcmp(hash, b->hash, sizeof hash) == 0;
+}
+
 /* With a batch for an invalid block, real nodes would derive their own version of it. That is what l1_replace plays. */
 static bool has_batch(const struct sim *s, const struct block_ref *b, uint64_t now)
 {
     if (b->is_invalid && s->mis.value[SW_refuse_invalid])
         return false;
     if (s->mis.value[SW_last_batched] > 0 && b->number > (uint64_t)s->mis.value[SW_last_batched])
+        return false;
+    if (s->batches_fd >= 0 && !is_posted(s, b))
         return false;
     return b->slot_ms + (uint64_t)s->mis.value[SW_safe_after_blocks] * s->cfg.block_time_ms <= now;
 }

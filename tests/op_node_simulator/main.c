@@ -12,6 +12,7 @@
 #include "tests/op_node_simulator/sequencer.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
@@ -338,6 +339,12 @@ static int open_files(struct sim *s)
     rc = l1_open(&s->l1, path, s->cfg.l1_block_time_ms);
     if (rc != 0) {
         fprintf(stderr, "op-node-sim: cannot open %s: %s\n", path, err_text(rc));
+        return rc;
+    }
+    s->batches_fd = s->cfg.batches_path != NULL ? open(s->cfg.batches_path, O_RDONLY | O_CLOEXEC) : -1;
+    if (s->cfg.batches_path != NULL && s->batches_fd < 0) {
+        rc = -errno;
+        fprintf(stderr, "op-node-sim: cannot open %s: %s\n", s->cfg.batches_path, err_text(rc));
         return rc;
     }
     uint64_t slot_ms = s->cfg.genesis_time * 1000;

@@ -23,6 +23,7 @@
 #define FLOOD_TICK_MS 20
 #define PEERS_CONNECTED_DEFAULT 5
 #define BOOST_STATUS_DEFAULT 200
+#define BATCHER_GWEI_DEFAULT INT64_C(100000000000)
 #define RESET_MS_DEFAULT 200
 #define SAFE_AFTER_BLOCKS_DEFAULT 10
 
@@ -44,6 +45,7 @@ void misbehave_init(struct misbehave *m)
     m->value[SW_boost_status] = BOOST_STATUS_DEFAULT;
     m->value[SW_reset_ms] = RESET_MS_DEFAULT;
     m->value[SW_safe_after_blocks] = SAFE_AFTER_BLOCKS_DEFAULT;
+    m->value[SW_batcher_gwei] = BATCHER_GWEI_DEFAULT;
     m->value[SW_refuse_invalid] = 1;
     m->value[SW_l1_rpc_chain_id] = L1_CHAIN_ID;
 }

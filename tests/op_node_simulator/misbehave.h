@@ -55,6 +55,7 @@
     X(request_max_ms, "instead of the client's own time limit for a request")                                          \
     X(safe_after_blocks, "a block's batch is on L1 that many block times after the block (10)")                        \
     X(last_batched, "the batcher is down: no block above this number gets a batch (0: it works)")                      \
+    X(batcher_gwei, "the balance of op-batcher's account at /l1 (100 ETH)")                                            \
     X(cross_safe_at, "as with interop: safe_l2 and finalized_l2 stay at this block, and local_safe_l2 goes on")        \
     X(future_time, "the rollup config schedules a fork named future for this Unix time")                               \
     X(jovian_time, "the rollup config schedules Jovian for this Unix time")                                            \

@@ -219,17 +219,35 @@ static void do_config(struct sim *s, struct rpc_call *call, struct json_span par
 
 static void do_set_max_da_size(struct sim *s, struct rpc_call *call, struct json_span params)
 {
-    struct json_span item;
-    if (s->mis.value[SW_no_miner_api])
+    struct json_span limits[2];
+    if (s->mis.value[SW_no_miner_api]) {
         refuse_method(call);
-    else if (rpc_param(call, params, 0, &item) && rpc_param(call, params, 1, &item))
+    } else if (rpc_param(call, params, 0, &limits[0]) && rpc_param(call, params, 1, &limits[1])) {
+        for (size_t i = 0; i < 2; i++)
+            s->max_da_size[i] = strtoull(limits[i].at + 1, NULL, 16);
         rpc_result_bool(call, true);
+    }
+}
+
+/* The only contract is the L1Block predeploy, and its only function is batcherHash(). */
+static void do_call(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    struct json_span item, to, data;
+    (void)s;
+    if (!rpc_param(call, params, 0, &item))
+        return;
+    if (json_member(item, "to", &to) == 0 && json_span_is_string(to, "0x4200000000000000000000000000000000000015") &&
+        json_member(item, "data", &data) == 0 && json_span_is_string(data, "0xe81b2c6d"))
+        rpc_result(call, "\"0x00000000000000000000000000000000000000000000000000000000000000b1\"");
+    else
+        rpc_result(call, "\"0x\"");
 }
 
 const struct rpc_method rpc_el_methods[] = {
     {"eth_blockNumber", do_block_number},
     {"eth_getBlockByNumber", rpc_el_block_by_number},
     {"eth_getBlockByHash", rpc_el_block_by_hash},
+    {"eth_call", do_call},
     {"eth_syncing", do_syncing},
     {"eth_chainId", rpc_el_chain_id},
     {"eth_config", do_config},

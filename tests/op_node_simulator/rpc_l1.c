@@ -56,9 +56,27 @@ static void do_chain_id(struct sim *s, struct rpc_call *call, struct json_span p
     rpc_result_quantity(call, (uint64_t)s->mis.value[SW_l1_rpc_chain_id]);
 }
 
+static void do_balance(struct sim *s, struct rpc_call *call, struct json_span params)
+{
+    struct json_span address;
+    char out[48];
+    if (!rpc_param(call, params, 0, &address))
+        return;
+    const bool is_batcher = json_span_is_string(address, "0x00000000000000000000000000000000000000b1");
+    const uint64_t gwei = is_batcher ? (uint64_t)s->mis.value[SW_batcher_gwei] : 0;
+    /* The number of wei can exceed 64 bits, so its lowest 32 are computed apart. */
+    const uint64_t low = (gwei & UINT32_MAX) * 1000000000, high = (gwei >> 32) * 1000000000 + (low >> 32);
+    if (high != 0)
+        snprintf(out, sizeof out, "\"0x%" PRIx64 "%08" PRIx64 "\"", high, low & UINT32_MAX);
+    else
+        snprintf(out, sizeof out, "\"0x%" PRIx64 "\"", low);
+    rpc_result(call, out);
+}
+
 const struct rpc_method rpc_l1_methods[] = {
     {"eth_blockNumber", do_block_number},
     {"eth_getBlockByNumber", do_block_by_number},
+    {"eth_getBalance", do_balance},
     {"eth_chainId", do_chain_id},
     {NULL, NULL},
 };

@@ -352,6 +352,8 @@ static void do_sim_status(struct sim *s, struct rpc_call *call, struct json_span
     cJSON_AddNumberToObject(o, "l1_confs", s->cfg.l1_confs);
     cJSON_AddNumberToObject(o, "queue_lowest", (double)chain_queue_lowest(s->chain));
     cJSON_AddNumberToObject(o, "commits_failed", (double)sequencer_failed_count(s->sequencer));
+    cJSON_AddNumberToObject(o, "max_da_tx_bytes", (double)s->max_da_size[0]);
+    cJSON_AddNumberToObject(o, "max_da_block_bytes", (double)s->max_da_size[1]);
     cJSON *switches = cJSON_AddObjectToObject(o, "switches");
     for (int i = 0; i < SW_COUNT; i++)
         cJSON_AddNumberToObject(switches, misbehave_name((enum sim_switch)i), (double)s->mis.value[i]);

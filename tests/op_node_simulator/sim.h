@@ -44,6 +44,8 @@ struct sim {
     uint64_t seed;
     uint64_t status_turn_ms; /* monotonic: when the last caller in line gets its status */
     uint8_t jwt_secret[JWT_SECRET_BYTES];
+    int batches_fd;          /* of --batches, or -1 */
+    uint64_t max_da_size[2]; /* the arguments of the last miner_setMaxDASize */
     bool leader_overridden;
     bool recover_mode; /* The sequencer builds the empty blocks that derivation would. A restart forgets this. */
 };

@@ -13,6 +13,7 @@ sys.path.append(str(ROOT / "tests/chaos"))
 from support import cl, wall_ms
 import preload
 import wan
+from batchers import Batchers
 from clusters import check_logs, finish
 from outside import OutsideNode
 
@@ -92,7 +93,7 @@ class Scene:
     flags: more conductor flags, for all nodes; node_flags and node_sim: {index: [flag, …]} for one node;
     kinds: {index: class of the node}; clock_shift_s: {index: seconds} by which its conductor's wall clock is off;
     l1_rpc: the conductors get --l1.rpc; sim: more flags for all op-node simulators; like: the client that they are
-    like; engine_rpc: the conductors get --engine.rpc.
+    like; engine_rpc: the conductors get --engine.rpc; batchers: the options of Batchers, which is then `c.batchers`.
 
     With links={…}, consensus traffic crosses the packet network, and each link begins with these arguments of
     wan.Network.set_link. `network` then is that wan.ClusterNetwork. With has_bbr=False, its hosts have only CUBIC.
@@ -103,12 +104,14 @@ class Scene:
 
     def __init__(self, bin_dir, name, directory, nodes=3, block_time_ms=BLOCK_TIME_MS, payload_bytes=2_000, form=True,
                  flags=(), node_flags=None, node_sim=None, kinds=None, clock_shift_s=None, l1_rpc=False, sim=(),
-                 like=cl.LIKES[0], engine_rpc=False, links=None, has_bbr=True, added_s=0):
+                 like=cl.LIKES[0], engine_rpc=False, links=None, has_bbr=True, added_s=0, batchers=None):
         self.name = name
         self.c = cl.Cluster(directory, nodes=nodes, bin_dir=bin_dir, block_time_ms=block_time_ms,
                             payload_bytes=payload_bytes, l1_rpc=l1_rpc, sim_extra=sim, like=like)
         if engine_rpc:
             self.c.use_engine_api()
+        if batchers is not None:
+            Batchers(self.c, **batchers)
         for index, kind in (kinds or {}).items():
             old = self.c.nodes[index]
             self.c.nodes[index] = kind(self.c, index, (old.rpc_port, old.consensus_port, old.node_port, old.el_port))
