@@ -9,7 +9,7 @@
 
 #include "shared/proto/batcher_report.h"
 
-#define FUNDS_HOURS (7 * 24)
+#define FUNDS_HOURS 168 /* A week. */
 #define FUNDS_RECENT_COSTS 5
 /* A reading that is older says nothing. This outlasts a few failed readings, and the backoff after a rate limit. */
 #define FUNDS_OUTDATED_S 300

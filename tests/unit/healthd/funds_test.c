@@ -49,7 +49,7 @@ static void test_a_single_reading_tells_an_empty_account(void **state)
 {
     static const struct {
         uint64_t balance_gwei, base_fee_wei;
-        enum batcher_funds funds;
+        enum batcher_funds verdict;
     } ROWS[] = {
         {0, 0, FUNDS_EMPTY},
         {194071, 7, FUNDS_EMPTY}, /* The caps of one blob. */
@@ -64,7 +64,7 @@ static void test_a_single_reading_tells_an_empty_account(void **state)
     for (size_t i = 0; i < COUNT(ROWS); i++) {
         funds = (struct funds){0};
         funds_note(&funds, &(struct funds_reading){5, ROWS[i].balance_gwei, ROWS[i].base_fee_wei});
-        assert_int_equal(funds_judge(&funds, 5).funds, ROWS[i].funds);
+        assert_int_equal(funds_judge(&funds, 5).funds, ROWS[i].verdict);
         assert_int_equal(funds_judge(&funds, 5).left_s, 0);
         assert_int_equal(funds_judge(&funds, 5 + FUNDS_OUTDATED_S).funds, FUNDS_UNKNOWN);
     }
@@ -74,7 +74,7 @@ static void test_regular_batches_give_the_time_left(void **state)
 {
     static const struct {
         uint64_t every_s, for_s, days;
-        enum batcher_funds funds;
+        enum batcher_funds verdict;
     } ROWS[] = {
         {40, 200, 2, FUNDS_LOW},
         {40, 200, 4, FUNDS_ENOUGH},
@@ -88,7 +88,7 @@ static void test_regular_batches_give_the_time_left(void **state)
     for (size_t i = 0; i < COUNT(ROWS); i++) {
         begin(((ROWS[i].days * DAY_S + ROWS[i].for_s) / ROWS[i].every_s + 3) * BATCH);
         const struct batcher_account a = spend(BATCH, ROWS[i].every_s, ROWS[i].for_s);
-        assert_int_equal(a.funds, ROWS[i].funds);
+        assert_int_equal(a.funds, ROWS[i].verdict);
         assert_int_equal(a.observed_s, ROWS[i].for_s < 7 * DAY_S ? ROWS[i].for_s : 7 * DAY_S);
         expect_left(a, BATCH, ROWS[i].every_s, 2);
     }
