@@ -2,6 +2,7 @@
 
 #include "rpcd/access/web_origins.h"
 #include "rpcd/shadow/forward_to_go.h"
+#include "rpcd/sightings.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/clock.h"
 
@@ -23,8 +24,10 @@ static struct caller refuse(struct rpcd *app, struct http_request *req, enum ref
     http_request_peer(req, from, sizeof from);
     refusals_add(&app->refusals, refusal, from, problem, clock_mono_ms());
     /* This header makes a browser prompt for the token, and send it with all requests of the status page. */
-    if (refusal == REFUSED_TOKEN)
+    if (refusal == REFUSED_TOKEN) {
         http_request_add_header(req, "WWW-Authenticate: Basic realm=\"op-conductor\"\r\n");
+        sightings_note_wrong_token(app, req);
+    }
     snprintf(text, sizeof text, "%s\n", problem);
     http_respond_text(req, refusal == REFUSED_TOKEN ? 401 : 403, text);
     return NOBODY;

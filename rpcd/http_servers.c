@@ -1,9 +1,11 @@
 #include "rpcd/http_servers.h"
 
 #include "rpcd/admin_credentials.h"
+#include "rpcd/admit_request.h"
 #include "rpcd/budgets.h"
 #include "rpcd/routes.h"
 #include "rpcd/rpc_tls.h"
+#include "rpcd/sightings.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
@@ -40,6 +42,14 @@ static void init_options(struct http_server_options *options, struct rpcd *app)
     options->ctx = app;
 }
 
+static const char *authorize_plaintext(void *ctx, const struct http_request *req)
+{
+    const char *refusal = rpc_tls_check_plaintext(ctx, req);
+    if (refusal != NULL)
+        sightings_note_plaintext(ctx, req, admit_find_access(ctx, req));
+    return refusal;
+}
+
 int http_servers_init(struct rpcd *app)
 {
     struct http_server_options options;
@@ -52,7 +62,7 @@ int http_servers_init(struct rpcd *app)
     options.max_connections = find_connection_limit(app->worker.descriptor_limit);
     options.handler = routes_on_rpc;
     options.has_priority = routes_is_commit;
-    options.authorize_plaintext = rpc_tls_check_plaintext;
+    options.authorize_plaintext = authorize_plaintext;
     options.on_tls_failure = rpc_tls_log_failure;
     options.on_rejected_body = routes_on_rejected_body;
     app->rpc_server = http_server_new(&app->loop, &options);

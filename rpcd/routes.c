@@ -7,6 +7,7 @@
 #include "rpcd/probes.h"
 #include "rpcd/shadow/forward_to_go.h"
 #include "rpcd/shadow/go_conductor.h"
+#include "rpcd/sightings.h"
 #include "rpcd/status_page/status_page.h"
 #include "shared/base/log.h"
 
@@ -77,6 +78,12 @@ static void serve_history(struct rpcd *app, struct http_request *req, const stru
     rpc_serve_text(&app->rpc, req, caller, &calls);
 }
 
+static void serve_leader_probe(struct rpcd *app, struct http_request *req)
+{
+    sightings_note_leader_probe(app);
+    probes_serve_leader(&app->status, req);
+}
+
 static bool is_healthz(const char *path)
 {
     return strcmp(path, "/healthz") == 0 || strcmp(path, "/healthz/") == 0;
@@ -95,7 +102,7 @@ static void serve(void *ctx)
     else if (is_healthz(path)) /* /healthz, /leader and /ready are for load balancers, and need no token. */
         serve_version(app, req);
     else if (strcmp(path, "/leader") == 0)
-        probes_serve_leader(&app->status, req);
+        serve_leader_probe(app, req);
     else if (strcmp(path, "/ready") == 0)
         probes_serve_ready(&app->status, req);
     else if ((caller = admit_request(app, req)).access == 0)

@@ -94,7 +94,7 @@ static void print_options_help(FILE *out)
                   "1  the command was rejected, failed, or did not succeed on all members\n"
                   "2  invalid usage, or the command was not confirmed\n"
                   "3  the conductor is unreachable\n"
-                  "4  wait-ready timed out, or doctor or bench-disk found an error\n"
+                  "4  wait-ready or batcher timed out, or doctor or bench-disk found an error\n"
                   "5  doctor or bench-disk found a warning and no error");
 }
 

@@ -279,6 +279,8 @@ static int check_combination(struct ctl_request *ret)
     const bool has_rolling_option = ret->grace != NULL || ret->timeout != NULL || ret->is_forced;
     if (strcmp(ret->command, "node restart") == 0 && !ret->is_rolling && has_rolling_option)
         return fail(ret, "node restart: --grace, --timeout and --force require --rolling");
+    if (ret->is_here)
+        ret->is_for_leader = false;
     if (ret->is_watch)
         ret->run = ctl_watch_status;
     if (ret->is_rolling) {
@@ -324,7 +326,7 @@ static int parse_arguments(const struct arguments *args, struct ctl_request *ret
     if (parse_command(args->words, args->count, &form, ret) != CTL_OK)
         return CTL_USAGE;
     for (size_t i = 0; i < option_count; i++) {
-        char commands[320];
+        char commands[400];
         if (!args->is_given[i] || option_is_accepted(option_table[i].name, ret->command))
             continue;
         option_list_commands(option_table[i].name, commands, sizeof commands);

@@ -72,6 +72,14 @@ const struct command command_table[] = {
      .examples = "conductorctl flashblocks\n"
                  "conductorctl flashblocks --follow ws://10.0.0.1:8546/ws ws://10.0.0.2:8546/ws",
      .manual = "flashblocks.md"},
+    {"batcher", "", 0, 0, 0, METHOD_COUNT, ctl_batcher, .summary = "show where op-batcher runs, and whether it works",
+     .description = "Shows where op-batcher runs and why, the candidates, when it last loaded and posted blocks, how "
+                    "far the safe head is behind, and how long its funds last. It also shows an unmanaged op-batcher "
+                    "that calls the conductors. The subcommands `move`, `restart`, `stop`, `start` and `flush` "
+                    "control the managed one.",
+     .examples = "conductorctl batcher\n"
+                 "conductorctl batcher --json",
+     .manual = "batcher.md"},
     {"doctor", "[NAME|URL...]", 0, CTL_WORDS_MAX, COMMAND_NAME_FIRST, METHOD_COUNT, ctl_doctor,
      .summary = "diagnose problems and suggest fixes",
      .description = "Checks the cluster and this node, and prints each problem with its fix, the worst first. Pass "
@@ -111,7 +119,8 @@ const struct command command_table[] = {
      .description = "Records a halt in the Raft log, waits until no sequencer is running, and prints the last block. "
                     "The halt survives restarts and failovers. It requires a quorum, and feature level 4 on every "
                     "member. Exits with 1 if a member that was sequencing is unreachable. op-batcher keeps posting the "
-                    "last blocks, unless you add `--withhold`.",
+                    "last blocks, and `batcher flush` waits for that. With `--withhold`, a managed op-batcher is "
+                    "stopped, and an unmanaged one can load no further blocks.",
      .risks = "No block is committed until you run `resume`. A halt stops neither derivation from L1 nor an op-node "
               "that bypasses its conductor. Withheld blocks are replaced when the sequencing window ends.",
      .examples = "conductorctl halt --reason maintenance\n"
@@ -295,6 +304,40 @@ const struct command command_table[] = {
      .examples = "conductorctl node logs -n 500\n"
                  "conductorctl node logs --follow",
      .manual = "everyday.md#check-cluster-health"},
+    {"batcher move", "[NAME]", 0, 1, COMMAND_FOR_LEADER | COMMAND_NAME_FIRST, METHOD_MOVE_BATCHER, ctl_batcher_start,
+     .task = TASK_MAINTENANCE, .summary = "move the managed op-batcher to another candidate",
+     .description = "Moves op-batcher to the candidate NAME, or to the best other one, and waits until it runs there. "
+                    "It also ends the cluster's wait for an unmanaged op-batcher. Exits with 4 on timeout.",
+     .risks = "The new op-batcher reloads all unsafe blocks, and may pay again for a channel that was half sent.",
+     .examples = "conductorctl batcher move\n"
+                 "conductorctl batcher move seq-3",
+     .manual = "batcher.md"},
+    {"batcher restart", "", 0, 0, COMMAND_FOR_LEADER, METHOD_RESTART_BATCHER, ctl_batcher_start,
+     .task = TASK_MAINTENANCE, .summary = "restart the managed op-batcher",
+     .description = "Restarts op-batcher on its holder, and waits until it runs again. Exits with 4 on timeout.",
+     .risks = "The new op-batcher reloads all unsafe blocks, and may pay again for a channel that was half sent.",
+     .examples = "conductorctl batcher restart", .manual = "batcher.md"},
+    {"batcher stop", "", 0, 0, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_STOP_BATCHER, ctl_batcher_stop,
+     .task = TASK_MAINTENANCE, .summary = "stop the managed op-batcher until batcher start",
+     .description = "Stops op-batcher, and keeps it stopped on every member. The stop is stored in the Raft log, so it "
+                    "survives restarts. Exits with 1 if the holder is unreachable, and with 4 on timeout.",
+     .risks = "Blocks that do not reach L1 within the sequencing window are replaced with empty ones.",
+     .examples = "conductorctl batcher stop", .manual = "batcher.md"},
+    {"batcher start", "", 0, 0, COMMAND_FOR_LEADER, METHOD_START_BATCHER, ctl_batcher_start, .task = TASK_MAINTENANCE,
+     .summary = "start the managed op-batcher",
+     .description = "Ends `batcher stop`, and waits until op-batcher runs. Exits with 4 on timeout. Without a quorum, "
+                    "nobody can replace a lost holder, so `--here` starts op-batcher on this candidate.",
+     .risks = "With `--here`, two instances run if the holder is only cut off, which wastes fees.",
+     .examples = "conductorctl batcher start\n"
+                 "conductorctl batcher start --here",
+     .manual = "batcher.md"},
+    {"batcher flush", "", 0, 0, COMMAND_FOR_LEADER, METHOD_FLUSH_BATCHER, ctl_batcher_flush, .task = TASK_MAINTENANCE,
+     .summary = "post the blocks, and wait until they are safe",
+     .description = "Makes op-batcher close its channel, and waits until the present consensus head is safe. Before a "
+                    "planned shutdown of the chain, run it after `halt`. For an unmanaged op-batcher, it only waits, "
+                    "and you call `admin_flushBatcher` yourself. Exits with 4 on timeout.",
+     .risks = "A batch that is not full costs more for each block.",
+     .examples = "conductorctl batcher flush --timeout 300", .manual = "batcher.md"},
     {"restart", "WORKER", 1, 1, COMMAND_CONFIRMS, METHOD_RESTART_WORKER, NULL, .task = TASK_MAINTENANCE,
      .summary = "restart a worker process of the conductor",
      .description = "Restarts one worker process. WORKER is `consensus` (Raft), `healthd` (health checks and op-node "
@@ -369,7 +412,9 @@ const struct command command_table[] = {
      .description = "Makes the stopped node whose storage directory is DIR the only member of a new, paused cluster. "
                     "Run it on one node only: the survivor whose Raft log is most recent according to `--dry-run`.",
      .risks = "Committed blocks that only the other nodes have are lost. If the old cluster is still running, you risk "
-              "a split brain.",
+              "a split brain. The lost machines may also have op-batcher and its key, and the first branch on L1 "
+              "wins. The new cluster therefore flushes a managed op-batcher after its first block. To revoke that key, "
+              "the owner of the chain's SystemConfig calls `setBatcherHash`.",
      .examples = "sudo conductorctl force-new-cluster /var/lib/op-conductor/seq-1 --dry-run",
      .manual = "emergencies.md#permanent-quorum-loss"},
     {"token", "read|node|batcher|operate", 1, 1, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_token,

@@ -16,7 +16,7 @@ enum ctl_exit {
     CTL_REFUSED = 1, /* The conductor refused the command, or the command failed. */
     CTL_USAGE = 2,   /* The usage was wrong, or the operator did not confirm. */
     CTL_UNREACHABLE = 3,
-    CTL_UNMET = 4,  /* wait-ready timed out, or doctor or bench-disk found an error. */
+    CTL_UNMET = 4,  /* wait-ready or batcher timed out, or doctor or bench-disk found an error. */
     CTL_WARNED = 5, /* doctor or bench-disk found a warning. */
 };
 
@@ -47,6 +47,7 @@ struct ctl_request {
     bool is_if_healthy; /* transfer NAME does nothing unless NAME is as healthy as the leader. */
     bool is_forced;     /* --force skips the command's safety checks. */
     bool is_abort;      /* --abort makes migrate go back to the old sequencer. */
+    bool is_here;       /* batcher start --here runs op-batcher on a node without a leader. */
     bool is_withholding,
         is_posting;              /* halt --withhold keeps the unsafe blocks from op-batcher, and --post ends that. */
     const char *node_rpc;        /* The address of --node-rpc, or NULL. */
@@ -209,6 +210,11 @@ int ctl_rolling_restart(const struct ctl_request *req);
 int ctl_node_logs(const struct ctl_request *req);
 int ctl_watch_status(const struct ctl_request *req);
 int ctl_flashblocks(const struct ctl_request *req);
+int ctl_batcher(const struct ctl_request *req);
+/* Also implements `batcher move` and `batcher restart`. */
+int ctl_batcher_start(const struct ctl_request *req);
+int ctl_batcher_stop(const struct ctl_request *req);
+int ctl_batcher_flush(const struct ctl_request *req);
 int ctl_wait_ready(const struct ctl_request *req);
 int ctl_bootstrap(const struct ctl_request *req);
 int ctl_doctor(const struct ctl_request *req);

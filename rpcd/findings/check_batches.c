@@ -36,17 +36,37 @@ void batches_describe_unposted(const struct conductor_status *s, char *buf, size
 
 void batches_describe_posting(const struct conductor_status *s, char *buf, size_t size)
 {
-    if (s->halt.withholds)
+    const struct status_batcher *b = &s->batcher;
+    if (s->halt.withholds && b->is_managed)
+        phrase_add(buf, size,
+                   "the halt withholds them, so the cluster stops op-batcher. L1 may still include a batch that it has "
+                   "already sent. To post them: conductorctl halt --post");
+    else if (s->halt.withholds)
         phrase_add(buf, size,
                    "op-batcher cannot load them, because the halt withholds them. It may still post those that it has "
                    "already loaded: "
                    "stop it if none may reach L1. To let it load them: conductorctl halt --post");
+    else if (b->state == POSTING_STOPPED || posting_has_fault(b->state))
+        phrase_add(buf, size, "op-batcher does not post them now: see conductorctl batcher");
+    else if (b->is_managed)
+        phrase_add(buf, size,
+                   "op-batcher still posts them. To wait until they are safe: conductorctl batcher flush. To keep them "
+                   "from L1: conductorctl halt --withhold");
     else if (!s->has_leader)
         phrase_add(buf, size, "op-batcher cannot load them without a leader, so restore the quorum before then");
     else
         phrase_add(buf, size,
                    "op-batcher can still load them, so keep it running until they are safe. To keep them from L1: "
                    "conductorctl halt --withhold");
+}
+
+const char *batches_advise_on_batcher(const struct conductor_status *s)
+{
+    if (s->batcher.state == POSTING_STOPPED || posting_has_fault(s->batcher.state))
+        return "follow the finding about op-batcher, which conductorctl batcher shows too";
+    if (s->batcher.state != POSTING_RUNNING)
+        return "check that op-batcher is running and funded, and finds the active sequencer";
+    return "op-batcher runs and loads blocks, so check in its log that L1 includes its transactions";
 }
 
 static void report_closing(struct doctor_report *r, const struct conductor_status *s, enum doctor_severity severity)
@@ -59,9 +79,9 @@ static void report_closing(struct doctor_report *r, const struct conductor_statu
         batches_describe_posting(s, fix, sizeof fix);
     else
         phrase_add(fix, sizeof fix,
-                   "check that op-batcher runs, is funded, finds the active sequencer, and gets its transactions "
-                   "included. Set its --max-channel-duration below two thirds of the window, or it may be waiting on "
-                   "purpose. Then check the op-nodes' L1 and beacon endpoints");
+                   "%s. Set its --max-channel-duration below two thirds of the window, or it may be waiting on "
+                   "purpose. Then check the op-nodes' L1 and beacon endpoints",
+                   batches_advise_on_batcher(s));
     doctor_add(r, severity, FINDING_SEQUENCING_WINDOW_CLOSING, fix, "%s", text);
 }
 
@@ -95,9 +115,17 @@ static void check_window(struct doctor_report *r, const struct conductor_status 
         advise_on_next_block(r, w);
 }
 
-static void check_miner_api(struct doctor_report *r, const struct member_status *m)
+static void check_miner_api(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
-    if (m->is_current && m->miner_error != 0)
+    if (!m->is_current || m->miner_error == 0)
+        return;
+    if (s->batcher.is_managed)
+        doctor_add(r, DOCTOR_WARNING, FINDING_MINER_API_FAILING, "make its --execution.rpc serve the miner API",
+                   "the execution client of %s has answered miner_setMaxDASize with the error %d%s. The managed "
+                   "op-batcher keeps running, but cannot throttle that member's blocks, so its backlog can grow while "
+                   "that member leads",
+                   m->id, m->miner_error, m->miner_error == METHOD_NOT_FOUND ? " (method not found)" : "");
+    else
         doctor_add(
             r, DOCTOR_WARNING, FINDING_MINER_API_FAILING,
             "make its --execution.rpc serve the miner API and remove --rpc.enable-proxy=false, or take this member out "
@@ -112,5 +140,5 @@ void doctor_check_batches(struct doctor_report *r, const struct conductor_status
 {
     check_window(r, s);
     FOR_EACH_MEMBER (m, s)
-        check_miner_api(r, m);
+        check_miner_api(r, s, m);
 }

@@ -1,4 +1,4 @@
-/* Describes the blocks that are not on L1 during a halt, for doctor, status and halt. */
+/* Describes the blocks that are not on L1, for doctor and for the commands that keep them from it. */
 #ifndef OC_RPCD_FINDINGS_CHECK_BATCHES_H
 #define OC_RPCD_FINDINGS_CHECK_BATCHES_H
 
@@ -10,5 +10,8 @@ bool batches_wait_in_halt(const struct conductor_status *s);
  * when op-node replaces them, and the second whether op-batcher gets them. */
 void batches_describe_unposted(const struct conductor_status *s, char *buf, size_t size);
 void batches_describe_posting(const struct conductor_status *s, char *buf, size_t size);
+/* Returns the first step of a fix for blocks that do not become safe. If another finding names op-batcher's fault, the
+ * step only refers to that. */
+const char *batches_advise_on_batcher(const struct conductor_status *s);
 
 #endif

@@ -1,15 +1,22 @@
 /* Checks whether batches reach L1, whether the op-nodes' L1 heads are current, and whether the op-nodes are on the same
  * branch. */
+#include "rpcd/findings/check_batches.h"
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/findings.h"
 #include "shared/base/manual.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 static void check_safe_head(struct doctor_report *r, const struct conductor_status *s)
 {
+    char fix[DOCTOR_FIX_SIZE];
     if (!s->safe_head.is_known || expected_outdated_heads(s->self))
         return;
+    snprintf(fix, sizeof fix,
+             "%s. Then check op-node's L1 endpoint. If both work, an L1 reorg may have orphaned the unsafe blocks: see "
+             "the runbook. If batches are normally rarer than the limit, raise it",
+             batches_advise_on_batcher(s));
     if (s->below_safe_mark_s != 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_BELOW_SAFE_MARK,
                    "with --l2.follow.source, check that the source is up. If it is, it may have replaced a block that "
@@ -20,13 +27,10 @@ static void check_safe_head(struct doctor_report *r, const struct conductor_stat
                    ", although a quorum has reported block %" PRIu64 " as safe",
                    s->below_safe_mark_s, s->safe_head.number, s->safe_mark);
     else if (s->safe_lag_s > s->safe_interval_s)
-        doctor_add(
-            r, DOCTOR_WARNING, FINDING_SAFE_HEAD_LAG,
-            "check that op-batcher is running and funded, then op-node's L1 endpoint. If both work, an L1 reorg may "
-            "have orphaned the unsafe blocks: see the runbook. If batches are normally rarer than the limit, raise it",
-            "no batches arrive: the safe head is %" PRIu64
-            " s behind the unsafe head, more than --healthcheck.safe-interval (%" PRIu64 " s)",
-            s->safe_lag_s, s->safe_interval_s);
+        doctor_add(r, DOCTOR_WARNING, FINDING_SAFE_HEAD_LAG, fix,
+                   "no batches arrive: the safe head is %" PRIu64
+                   " s behind the unsafe head, more than --healthcheck.safe-interval (%" PRIu64 " s)",
+                   s->safe_lag_s, s->safe_interval_s);
     else
         doctor_pass(r, FINDING_SAFE_HEAD_LAG, "the safe head is %" PRIu64 " s behind the unsafe head", s->safe_lag_s);
 }

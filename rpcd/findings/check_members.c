@@ -134,6 +134,12 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
     if (m->version[0] != '\0' && s->version[0] != '\0' && strcmp(m->version, s->version) != 0)
         doctor_add(r, DOCTOR_WARNING, FINDING_VERSION_SKEW, "upgrade all nodes to the same version, the leader last",
                    "%s runs %s, this node %s", m->id, m->version, s->version);
+    if (m->is_unpolled)
+        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_UNPOLLED,
+                   "add it to the proxy's configuration, and check that the proxy reaches its RPC port",
+                   "no proxy polls GET /leader on %s, although other sequencers are polled. Users' transactions may "
+                   "not reach it when it leads",
+                   m->id);
     if (m->readiness == READY_WITNESS || m->readiness == READY_LOG_LAGS || member_disk_hangs(m))
         return;
     check_readiness(r, s, m);

@@ -282,15 +282,15 @@ void doctor_check_retention(struct doctor_report *r, const struct conductor_stat
 {
     if (s->retained.is_index_full)
         doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_FULL,
-                   "check that op-batcher is running, because payloads are retained until they are safe",
+                   "check op-batcher with conductorctl batcher, because payloads are retained until they are safe",
                    "this node retains only the newest %" PRIu64
                    " blocks, because the block index is full. Older unsafe blocks cannot be replayed if all execution "
                    "clients lose them",
                    s->retained.blocks);
     else if (s->retained.is_capped)
         doctor_add(r, DOCTOR_WARNING, FINDING_RETENTION_FULL,
-                   "check that op-batcher is running, because payloads are retained until they are safe. Otherwise "
-                   "raise --raft.keep-bytes, or free space on the disk of --raft.storage.dir",
+                   "check op-batcher with conductorctl batcher, because payloads are retained until they are safe. "
+                   "Otherwise raise --raft.keep-bytes, or free space on the disk of --raft.storage.dir",
                    "this node retains only the newest %" PRIu64
                    " blocks, because its limit is %.0f MB. Older unsafe blocks cannot be replayed if all execution "
                    "clients lose them",

@@ -39,7 +39,7 @@ static const struct remedy {
     [WAIT_TURN] = {FINDING_WAITING, "wait 30 s. With --raft.initial-members, the nodes form only one cluster"},
     [WAIT_SAFE_HEAD] =
         {FINDING_SAFE_LAG_LIMIT,
-         "check that op-batcher is running, is funded and reaches the leader, then op-node's L1 "
+         "check op-batcher with conductorctl batcher, then op-node's L1 "
          "endpoint. The chain continues by itself when batches arrive. A failover would not help. If op-batcher works, "
          "restart the op-nodes, because they may have missed an L1 reorg"},
     [WAIT_BETTER_VOTER] = {FINDING_LEADER_BLOCKED,

@@ -142,6 +142,7 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
         doctor_check_evidence(r, s);
     }
     doctor_check_forks(r, s);
+    doctor_check_batcher(r, s);
     doctor_check_batches(r, s);
     doctor_check_disks(r, s);
     doctor_check_links(r, s);

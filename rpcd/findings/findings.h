@@ -83,7 +83,9 @@ void doctor_check_l1(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_evidence(struct doctor_report *r, const struct conductor_status *s);
 /* Checks whether all members' clients have the same hard forks and rollup config. */
 void doctor_check_forks(struct doctor_report *r, const struct conductor_status *s);
-/* Checks the sequencing window, and for answers that end op-batcher. */
+/* Checks whether op-batcher runs once, loads blocks, posts them and has funds. */
+void doctor_check_batcher(struct doctor_report *r, const struct conductor_status *s);
+/* Checks the sequencing window, and whether the members accept op-batcher's throttling. */
 void doctor_check_batches(struct doctor_report *r, const struct conductor_status *s);
 /* Checks for disks that are slow, hang or are nearly full. */
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s);

@@ -1,9 +1,11 @@
 #include "rpcd/metrics/node_metrics.h"
 
+#include "rpcd/metrics/batcher_metrics.h"
 #include "rpcd/metrics/histogram.h"
 #include "rpcd/metrics/outlook_metrics.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
+#include "rpcd/status/proxy_polls.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
@@ -522,6 +524,10 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_failover(out, &consensus, &supervisor, status->config->server_id);
     metrics_put_outlook(out, &consensus, &find_member(&consensus, status->config->server_id)->report.outlook,
                         clock_wall_ms() / 1000);
+    metrics_put_batcher(out, &consensus, find_member(&consensus, status->config->server_id));
+    metrics_put_gauge(out, "op_conductor_unpolled",
+                      "1 if this node can lead, and a proxy polls GET /leader on other voters but not here.",
+                      proxy_polls_omit(&consensus, find_member(&consensus, status->config->server_id)));
     metrics_put_gauge(out, "op_conductor_rpc_certificate_expiry_timestamp_seconds",
                       "Expiry time of the certificate of the RPC port; 0 without TLS.",
                       status->rpc_certificate_expires_s);

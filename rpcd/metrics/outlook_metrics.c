@@ -88,7 +88,8 @@ void metrics_put_outlook(struct text *out, const struct page_consensus *p, const
     put_time_left(out, "op_conductor_disk_left_seconds",
                   "Time until the disk of the Raft storage is full; +Inf unless its free space falls steadily.",
                   outlook_disk_left_s(own));
-    metrics_put_gauge(out, "op_conductor_miner_api_failing",
-                      "1 if the execution client has answered miner_setMaxDASize with an error that ends op-batcher.",
-                      own->miner_error != 0);
+    metrics_put_gauge(
+        out, "op_conductor_miner_api_failing",
+        "1 if the execution client has answered miner_setMaxDASize with an error that ends an unmanaged op-batcher.",
+        own->miner_error != 0);
 }

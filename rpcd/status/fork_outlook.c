@@ -116,6 +116,20 @@ const struct hard_fork *fork_outlook_next(const struct page_consensus *c, uint64
     return next;
 }
 
+const struct hard_fork *fork_outlook_last(const struct page_consensus *c, uint64_t now_s)
+{
+    const struct hard_fork *last = NULL;
+    FOR_EACH_PAGE_SERVER (s, c) {
+        const struct rollup_rules *rules = fork_outlook_rules(c, s);
+        if (rules == NULL)
+            continue;
+        FOR_EACH_FORK (fork, rules->forks)
+            if (fork->time_s <= now_s && (last == NULL || fork->time_s >= last->time_s))
+                last = fork;
+    }
+    return last;
+}
+
 /* Several forks may activate together, so this looks at every fork that any member schedules for that time. */
 static bool has_all_forks_at(const struct page_consensus *c, const struct rollup_rules *own, uint64_t time_s)
 {

@@ -27,6 +27,8 @@ const struct rollup_rules *fork_outlook_rules(const struct page_consensus *c, co
 void fork_outlook_find_differences(const struct page_consensus *c, uint64_t now_s, struct rollup_differences *ret);
 /* Returns the next fork that any member's op-node schedules, or NULL. The result points into the page. */
 const struct hard_fork *fork_outlook_next(const struct page_consensus *c, uint64_t now_s);
+/* Returns the newest fork that is active, or NULL. */
+const struct hard_fork *fork_outlook_last(const struct page_consensus *c, uint64_t now_s);
 enum fork_readiness fork_outlook_readiness(const struct page_consensus *c, const struct page_server *member,
                                            const struct hard_fork *next);
 

@@ -100,6 +100,8 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
         END(ret->servers[i].id);
         END(ret->servers[i].addr);
         END(ret->servers[i].version);
+        END(ret->servers[i].report.batcher.assignment.holder);
+        END(ret->servers[i].report.batcher.process.failure);
         client_outlook_sanitize(&ret->servers[i].report.outlook.clients);
     }
     return is_there;

@@ -4,9 +4,11 @@
  * The JSON keys are public, and some differ from the terms in the code: "record" is the status report, "fitness" the
  * rank inputs, "ability" the eligibility, "kept" the retained payloads, "handover" a transfer, "trouble" a client
  * fault, and "outside" the reason for not being a member. */
+#include "rpcd/status/batcher_json.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
 #include "rpcd/status/outlook_json.h"
+#include "rpcd/status/proxy_polls.h"
 #include "rpcd/status/recovery_json.h"
 #include "rpcd/status/shadow_status.h"
 #include "rpcd/status/status.h"
@@ -134,6 +136,7 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
     put_rank_inputs(o, &s->report);
     put_failover(o, p, s);
     outlook_put_member(o, &s->report.outlook, clock_wall_ms() / 1000);
+    text_put(o, ",\"unpolled\":%s", bool_text(proxy_polls_omit(p, s)));
     text_put(o, ",\"veto\":\"%s\"", status_name_of(NAMES_OF_VETO, s->report.split_brain.veto));
     text_put(o, ",\"applied_index\":%" PRIu64, s->report.applied_index);
     text_put(o, ",\"slow_commit_ms\":%" PRIu32 ",\"commits_time_out\":%s", s->report.replication.slow_commits.took_ms,
@@ -443,6 +446,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_outside_head(out, &consensus.outside_head);
     put_other_cluster(out, &consensus.other_cluster);
     outlook_put_cluster(out, &consensus, clock_wall_ms() / 1000);
+    batcher_put_json(out, &consensus, s->config->server_id, clock_wall_ms() / 1000);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"stall_ms\":%" PRId64, status_stall_ms(&supervisor));
     text_put(out, ",\"block_time_ms\":%" PRIu64 ",\"progress_deadline_ms\":%" PRIu64, health.last.block_time_ms,

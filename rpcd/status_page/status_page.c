@@ -3,6 +3,7 @@
 #include "rpcd/findings/verdict.h"
 #include "rpcd/status/events_json.h"
 #include "rpcd/status_page/status_page_files.h"
+#include "rpcd/status_reader/batcher_words.h"
 #include "shared/base/clock.h"
 
 #include <inttypes.h>
@@ -74,6 +75,10 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     FOR_EACH_MEMBER (m, s)
         text_put(o, "%s\"%s\"", m > s->members ? "," : "", verdict_member_state(s, m).code);
     text_put(o, "]");
+    char batcher[BATCHER_LINE_SIZE];
+    batcher_words_summarize(s, batcher);
+    text_put(o, ",\"batcher\":");
+    text_add_json(o, batcher);
     put_findings(report, o);
 }
 

@@ -387,6 +387,8 @@
     document.title = (last.level === 'good' ? '' : last.level === 'warn' ? '⚠ ' : '✖ ') + self + ' · op-conductor';
     showNotices(status.halt, last.next_step);
     showOutlook(status, last.ahead, last.next_step);
+    byId('batcher').hidden = !last.batcher;
+    say(byId('batcher').querySelector('p'), last.batcher ? sentence(last.batcher) + '.' : '');
     showTiles(status);
     showPicture(all, status);
     showTables(all, status);

@@ -7,6 +7,7 @@
 #ifndef OC_RPCD_STATUS_READER_CONDUCTOR_STATUS_H
 #define OC_RPCD_STATUS_READER_CONDUCTOR_STATUS_H
 
+#include "rpcd/status_reader/batcher_status.h"
 #include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
 #include "shared/proto/reason_codes.h"
@@ -97,6 +98,8 @@ struct member_status {
     struct status_execution_fork execution_fork;
     struct status_disk disk;
     int miner_error;
+    struct member_batcher batcher;
+    bool is_unpolled; /* A load balancer polls other voters, but not this one. */
     struct status_chain chain;
     struct {
         enum l1_endpoint state; /* L1_ENDPOINT_COUNT if the member does not report its L1 endpoint. */
@@ -233,6 +236,7 @@ struct conductor_status {
         unsigned counts[FORK_READINESS_COUNT]; /* The number of members in each state. */
     } next_fork;
     struct status_window window;
+    struct status_batcher batcher;
 
     struct {
         uint64_t age_ms;

@@ -166,6 +166,7 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->readiness = status_value_of(NAMES_OF_READINESS, m->readiness_name, READY_UNKNOWN);
     m->is_sequencing = flag(s, json, "sequencing");
     m->veto = status_value_of(NAMES_OF_VETO, text(s, json, "veto"), VETO_NONE);
+    m->is_unpolled = flag(s, json, "unpolled");
     m->op_node_id = text(s, json, "node_id");
     m->priority = number(s, json, "priority");
     m->disk_ms = number(s, json, "disk_ms");
@@ -208,6 +209,7 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     m->refusal_reason = membership_reason(text(s, json, "refusal_reason"), m->refusal);
     m->contact_age_ms = number_or_never(s, json, "contact_age_ms");
     m->exists = json != NULL;
+    m->batcher = (struct member_batcher){.uptime_s = STATUS_NEVER, .failure = ""};
     m->is_self = m->exists && strcmp(m->id, s->node) == 0;
     m->is_leader = s->has_leader && strcmp(m->id, s->leader_id) == 0;
     m->is_voter = m->exists && m->suffrage == SUFFRAGE_VOTER;
@@ -503,6 +505,45 @@ static void decode_outlook(struct conductor_status *s, const cJSON *json)
                                        .has_expired = flag(s, window, "expired")};
 }
 
+static struct member_batcher decode_candidate(struct conductor_status *s, const cJSON *json)
+{
+    return (struct member_batcher){
+        .fitness = status_value_of(NAMES_OF_BATCHER_FITNESS, text(s, json, "fitness"), FITNESS_UNREPORTED),
+        .state = status_value_of(NAMES_OF_BATCHER_PROCESS, text(s, json, "process"), BATCHER_OFF),
+        .refusal = status_value_of(NAMES_OF_BATCHER_REFUSAL, text(s, json, "refusal"), BATCHER_REFUSED_NOTHING),
+        .starts = number(s, json, "starts"),
+        .uptime_s = number_or_never(s, json, "uptime_s"),
+        .channel_duration = number(s, json, "channel_duration"),
+        .failure = text(s, json, "failure")};
+}
+
+static void decode_batcher(struct conductor_status *s, const cJSON *json)
+{
+    const cJSON *account = object(s, json, "account");
+    s->batcher = (struct status_batcher){
+        .state = status_value_of(NAMES_OF_POSTING, text(s, json, "state"), POSTING_UNKNOWN),
+        .reason = status_value_of(NAMES_OF_BATCHER_REASON, text(s, json, "reason"), BATCHER_REASON_COUNT),
+        .unmanaged = status_value_of(NAMES_OF_UNMANAGED, text(s, json, "unmanaged"), UNMANAGED_NONE),
+        .funds = status_value_of(NAMES_OF_FUNDS, text(s, account, "funds"), FUNDS_UNKNOWN),
+        .is_managed = flag(s, json, "managed"),
+        .is_duplicated = flag(s, json, "duplicated"),
+        .lacks_spare = flag(s, json, "lacks_spare"),
+        .holder = member_name(s, json, "holder"),
+        .recent_fork = text(s, json, "recent_fork"),
+        .address = text(s, account, "address"),
+        .failed_moves = number(s, json, "failed_moves"),
+        .loaded_number = number(s, json, "loaded_number"),
+        .loaded_age_s = number_or_never(s, json, "loaded_age_s"),
+        .posted_age_s = number_or_never(s, json, "posted_age_s"),
+        .safe_number = number(s, json, "safe_number"),
+        .unsafe_blocks = number(s, json, "unsafe_blocks"),
+        .balance_gwei = number(s, account, "balance_gwei"),
+        .funds_left_s = number_or_never(s, account, "left_s")};
+    const cJSON *at = first(s, json, "members"); /* They are in the order of `servers`. */
+    for (struct member_status *m = s->members; at != NULL && m < s->members + s->member_count; m++, at = at->next)
+        m->batcher = decode_candidate(s, at);
+}
+
 void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
 {
     *ret = (struct conductor_status){
@@ -517,6 +558,7 @@ void conductor_status_decode(const cJSON *json, struct conductor_status *ret)
     decode_recovery(ret, json);
     decode_shadow(ret, json);
     decode_outlook(ret, json);
+    decode_batcher(ret, object(ret, json, "batcher"));
 }
 
 void conductor_status_decode_membership(const cJSON *json, struct conductor_status *ret)

@@ -1,5 +1,6 @@
 #include "rpcd/status_reader/status_names.h"
 
+#include "rpcd/status_reader/batcher_status.h"
 #include "shared/proto/messages_supervisor_consensus.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/wait_reason.h"
@@ -85,6 +86,54 @@ static const char *const go_states[GO_STATE_COUNT] = {
     [GO_NOT_CONFIGURED] = "none", [GO_UNREACHABLE] = "unreachable", [GO_PAUSED] = "paused", [GO_ACTIVE] = "active"};
 static const char *const fork_readiness[FORK_READINESS_COUNT] = {
     [FORK_READY] = "ready", [FORK_NOT_READY] = "not_ready", [FORK_UNCHECKED] = "unchecked"};
+static const char *const posting_states[POSTING_STATE_COUNT] = {
+    [POSTING_UNKNOWN] = "unknown",         [POSTING_RUNNING] = "running",
+    [POSTING_STARTING] = "starting",       [POSTING_IDLE] = "idle",
+    [POSTING_STOPPED] = "stopped",         [POSTING_WITHHELD] = "withheld",
+    [POSTING_NOT_RUNNING] = "not_running", [POSTING_NOT_LOADING] = "not_loading",
+    [POSTING_NOT_LANDING] = "not_landing", [POSTING_NO_FUNDS] = "no_funds",
+};
+static const char *const batcher_reasons[BATCHER_REASON_COUNT] = {
+    [ASSIGNED_NEVER] = "never",
+    [ASSIGNED_FIRST] = "first",
+    [ASSIGNED_HOLDER_GONE] = "holder_gone",
+    [ASSIGNED_HOLDER_LEFT] = "holder_left",
+    [ASSIGNED_NO_SOURCE] = "no_source",
+    [ASSIGNED_FAILING] = "failing",
+    [ASSIGNED_BY_OPERATOR] = "by_operator",
+    [ASSIGNED_BY_HAND] = "by_hand",
+    [VACANT_STOPPED] = "stopped",
+    [VACANT_WITHHELD] = "withheld",
+    [VACANT_UNMANAGED] = "unmanaged",
+    [VACANT_NO_CANDIDATE] = "no_candidate",
+};
+static const char *const batcher_fitness[FITNESS_COUNT] = {
+    [FITNESS_UNREPORTED] = "unreported", [FITNESS_NO_COMMAND] = "no_command",       [FITNESS_LEAVING] = "leaving",
+    [FITNESS_NO_SOURCE] = "no_source",   [FITNESS_SOURCE_BEHIND] = "source_behind", [FITNESS_FULL] = "full",
+};
+static const char *const batcher_processes[BATCHER_STATE_COUNT] = {
+    [BATCHER_OFF] = "off",         [BATCHER_WAITING] = "waiting",         [BATCHER_STARTING] = "starting",
+    [BATCHER_RUNNING] = "running", [BATCHER_NOT_LOADING] = "not_loading", [BATCHER_NOT_LANDING] = "not_landing",
+    [BATCHER_FAILING] = "failing",
+};
+static const char *const batcher_refusals[BATCHER_REFUSAL_COUNT] = {
+    [BATCHER_REFUSED_NOTHING] = "",
+    [BATCHER_REFUSED_TOKEN] = "token",
+    [BATCHER_REFUSED_PERMISSION] = "permission",
+    [BATCHER_REFUSED_PLAINTEXT] = "plaintext",
+    [BATCHER_REFUSED_WITNESS] = "witness",
+};
+static const char *const unmanaged_states[UNMANAGED_STATE_COUNT] = {
+    [UNMANAGED_NONE] = "none",
+    [UNMANAGED_WORKING] = "working",
+    [UNMANAGED_NOT_LOADING] = "not_loading",
+    [UNMANAGED_SILENT] = "silent",
+};
+static const char *const funds[FUNDS_COUNT] = {
+    [FUNDS_ENOUGH] = "enough",
+    [FUNDS_LOW] = "low",
+    [FUNDS_EMPTY] = "empty",
+};
 
 #define PICK(names, value) ((value) < sizeof(names) / sizeof((names)[0]) ? (names)[value] : NULL)
 
@@ -123,6 +172,20 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(go_states, value);
     case NAMES_OF_FORK_READINESS:
         return PICK(fork_readiness, value);
+    case NAMES_OF_POSTING:
+        return PICK(posting_states, value);
+    case NAMES_OF_BATCHER_REASON:
+        return PICK(batcher_reasons, value);
+    case NAMES_OF_BATCHER_FITNESS:
+        return PICK(batcher_fitness, value);
+    case NAMES_OF_BATCHER_PROCESS:
+        return PICK(batcher_processes, value);
+    case NAMES_OF_BATCHER_REFUSAL:
+        return PICK(batcher_refusals, value);
+    case NAMES_OF_UNMANAGED:
+        return PICK(unmanaged_states, value);
+    case NAMES_OF_FUNDS:
+        return PICK(funds, value);
     case NAMES_OF_LIFECYCLE:
         return value < LIFE_STATE_COUNT ? lifecycle_state_name((enum lifecycle_state)value) : NULL;
     }

@@ -341,6 +341,145 @@ tests:
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
               runbook_url: ""
       - {eval_time: 85m, alertname: OpConductorHaltKeepsBlocks}
+  - name: op-batcher fails on each candidate in turn, and then has no funds, which pages once
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="a",state="not_running"}', values: '0x1 1x2 0 1x2 0x30'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="a",state="no_funds"}', values: '0x8 1x15 0x12'}
+      - {series: 'op_conductor_batcher_funds_low{job="conductors",instance="a"}', values: '0x8 1x15 0x12'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="b",state="not_running"}', values: '0x1 1x2 0 1x2 0x30'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="b",state="no_funds"}', values: '0x8 1x15 0x12'}
+      - {series: 'op_conductor_batcher_funds_low{job="conductors",instance="b"}', values: '0x8 1x15 0x12'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="c",state="unknown"}', values: '1x37'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="c",state="not_running"}', values: '0x37'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="d",state="unknown"}', values: '1x37'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="d",state="not_running"}', values: '0x37'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="e",state="unknown"}', values: '1x37'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="e",state="not_running"}', values: '0x37'}
+      - {series: 'op_conductor_node_safe_lag_seconds{job="conductors",instance="a"}', values: '0x8 2000x15 0x12'}
+      - {series: 'op_conductor_node_safe_interval_seconds{job="conductors",instance="a"}', values: '1200x37'}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: OpConductorBatcherFails}
+      - eval_time: 8m
+        alertname: OpConductorBatcherFails
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "op-batcher of conductors gets no blocks to L1"
+              description: "It does not run, load blocks or land its batches, or it has no funds. `conductorctl batcher` says which. op-node replaces the unsafe blocks when the sequencing window ends."
+              runbook: docs/runbooks.md#opconductorbatcherfails
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherfails
+              runbook_url: ""
+      - eval_time: 24m
+        alertname: OpConductorBatcherFails
+        exp_alerts:
+          - exp_labels: {severity: critical, job: conductors}
+            exp_annotations:
+              summary: "op-batcher of conductors gets no blocks to L1"
+              description: "It does not run, load blocks or land its batches, or it has no funds. `conductorctl batcher` says which. op-node replaces the unsafe blocks when the sequencing window ends."
+              runbook: docs/runbooks.md#opconductorbatcherfails
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherfails
+              runbook_url: ""
+      - {eval_time: 24m, alertname: OpConductorBatcherFundsLow}
+      - {eval_time: 24m, alertname: OpConductorSafeHeadStandsStill}
+      - {eval_time: 28m, alertname: OpConductorBatcherFails}
+  - name: op-batcher is down for two minutes, and later a partitioned member cannot see the holder
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="a",state="not_running"}', values: '0 1x1 0x2 1x20'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="b",state="not_running"}', values: '0 1x1 0x23'}
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="c",state="not_running"}', values: '0 1x1 0x23'}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: OpConductorBatcherFails}
+      - {eval_time: 25m, alertname: OpConductorBatcherFails}
+  - name: op-batcher is stopped while all blocks are safe, and then the chain continues
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_batcher_state{job="conductors",instance="a",state="stopped"}', values: '1x75 0x5'}
+      - {series: 'op_conductor_unsafe_blocks{job="conductors",instance="a"}', values: '0x39 30+30x41'}
+    alert_rule_test:
+      - {eval_time: 39m, alertname: OpConductorBatcherStopped}
+      - eval_time: 71m
+        alertname: OpConductorBatcherStopped
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "An operator has stopped op-batcher of conductors"
+              description: "op-node replaces the unsafe blocks when the sequencing window ends. Run `conductorctl batcher start` before then."
+              runbook: docs/runbooks.md#opconductorbatcherstopped
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherstopped
+              runbook_url: ""
+      - {eval_time: 78m, alertname: OpConductorBatcherStopped}
+      - {eval_time: 71m, alertname: OpConductorBatcherFails}
+  - name: the lesser faults of op-batcher, and a sequencer that no proxy polls
+    interval: 1m
+    input_series:
+      - {series: 'op_conductor_batcher_funds_low{job="conductors",instance="a"}', values: '0 1x34 0x5'}
+      - {series: 'op_conductor_batcher_duplicated{job="conductors",instance="a"}', values: '0 1x34 0x5'}
+      - {series: 'op_conductor_batcher_refused{job="conductors",instance="a"}', values: '0 1x34 0x5'}
+      - {series: 'op_conductor_batcher_lacks_spare{job="conductors",instance="a"}', values: '0 1x34 0x5'}
+      - {series: 'op_conductor_unpolled{job="conductors",instance="a"}', values: '0 1x34 0x5'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: OpConductorBatcherFundsLow}
+      - eval_time: 33m
+        alertname: OpConductorBatcherFundsLow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "op-batcher of conductors is low on funds"
+              description: "`conductorctl batcher` shows its L1 account, and how long the balance lasts."
+              runbook: docs/runbooks.md#opconductorbatcherfundslow
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherfundslow
+              runbook_url: ""
+      - {eval_time: 38m, alertname: OpConductorBatcherFundsLow}
+      - {eval_time: 1m, alertname: OpConductorBatcherDuplicated}
+      - eval_time: 33m
+        alertname: OpConductorBatcherDuplicated
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "Two instances of op-batcher post for conductors"
+              description: "They compete for the same nonces, which wastes fees and can hold up the safe head. `conductorctl batcher` says where they run."
+              runbook: docs/runbooks.md#opconductorbatcherduplicated
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherduplicated
+              runbook_url: ""
+      - {eval_time: 38m, alertname: OpConductorBatcherDuplicated}
+      - {eval_time: 1m, alertname: OpConductorBatcherRefused}
+      - eval_time: 33m
+        alertname: OpConductorBatcherRefused
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "A conductor of conductors refuses op-batcher's calls"
+              description: "op-batcher has a wrong token, does not use TLS, or lists a witness. `conductorctl batcher` names the member and the cause."
+              runbook: docs/runbooks.md#opconductorbatcherrefused
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherrefused
+              runbook_url: ""
+      - {eval_time: 38m, alertname: OpConductorBatcherRefused}
+      - {eval_time: 1m, alertname: OpConductorBatcherLacksSpare}
+      - eval_time: 33m
+        alertname: OpConductorBatcherLacksSpare
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors}
+            exp_annotations:
+              summary: "Only one member of conductors can run op-batcher"
+              description: "No block reaches L1 while that machine is down. Give another member --batcher.command and op-batcher's key."
+              runbook: docs/runbooks.md#opconductorbatcherlacksspare
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherlacksspare
+              runbook_url: ""
+      - {eval_time: 38m, alertname: OpConductorBatcherLacksSpare}
+      - {eval_time: 1m, alertname: OpConductorMemberUnpolled}
+      - eval_time: 33m
+        alertname: OpConductorMemberUnpolled
+        exp_alerts:
+          - exp_labels: {severity: warning, job: conductors, instance: a}
+            exp_annotations:
+              summary: "No proxy polls a, although other sequencers are polled"
+              description: "Users' transactions may not reach it when it leads. Add it to the proxy's configuration."
+              runbook: docs/runbooks.md#opconductormemberunpolled
+              runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductormemberunpolled
+              runbook_url: ""
+      - {eval_time: 38m, alertname: OpConductorMemberUnpolled}
   - name: an execution client lacks the miner API
     interval: 1m
     input_series:
@@ -352,8 +491,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: conductors, instance: a}
             exp_annotations:
-              summary: "The execution client of a has ended op-batcher"
-              description: "It has answered miner_setMaxDASize with an error on which op-batcher exits. Make it serve the miner API, and start op-batcher again."
+              summary: "The execution client of a rejects op-batcher's throttling"
+              description: "It has answered miner_setMaxDASize with an error. An unmanaged op-batcher exits on that, and a managed one cannot throttle this node. Make it serve the miner API."
               runbook: docs/runbooks.md#opconductorminerapifailing
               runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
               runbook_url: ""

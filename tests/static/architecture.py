@@ -116,7 +116,7 @@ MAY_INCLUDE = {
         "conductorctl/kubernetes": "conductorctl status_reader",
         "conductorctl/migrate": "conductorctl conductorctl/cluster status_reader",
         "conductorctl/pki": "conductorctl",
-        "conductorctl/repair": "conductorctl status_reader",
+        "conductorctl/repair": "conductorctl findings status_reader",
         "conductorctl/show": "conductorctl findings status_reader",
         "shadow": "core rpc status_reader",
         "methods": "commit core metrics rpc status status_reader",

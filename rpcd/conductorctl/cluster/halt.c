@@ -139,8 +139,13 @@ static bool record_halt(const struct ctl_request *req, const char *self, char re
         } else if (!is_recorded) {
             explain_failure(status, &call, is_pending);
             if (req->is_withholding)
-                fprintf(stderr, "conductorctl: nothing keeps the last blocks from L1, so stop op-batcher now. Add "
-                                "--withhold again when you repeat the halt\n");
+                fprintf(stderr,
+                        "conductorctl: nothing keeps the last blocks from L1, so stop op-batcher now%s%s. Add "
+                        "--withhold again when you repeat the halt\n",
+                        status->batcher.holder[0] != '\0'
+                            ? ": run conductorctl batcher stop, or without a quorum, stop op-conductor on "
+                            : "",
+                        status->batcher.holder);
         }
         ctl_status_free(status);
         if (is_recorded && was_halted)

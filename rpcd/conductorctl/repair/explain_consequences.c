@@ -1,5 +1,6 @@
 /* Explains what a dangerous command does to sequencing, before the operator confirms it. */
 #include "rpcd/conductorctl/conductorctl.h"
+#include "rpcd/findings/check_batches.h"
 #include "rpcd/status_reader/phrase.h"
 
 #include <inttypes.h>
@@ -97,6 +98,21 @@ static bool describe_head(struct impact *o, const struct ctl_request *req, const
     return !is_rewind || req->is_forced || status->majority_head.is_known;
 }
 
+static void describe_batcher_stop(struct impact *o, const struct conductor_status *status)
+{
+    APPEND(o,
+           "The cluster posts NO BLOCK TO L1 until somebody runs conductorctl batcher start, even if nodes restart. ");
+    if (status->window.unsafe_blocks > 0 && !status->window.has_expired) {
+        batches_describe_unposted(status, o->out, o->size);
+    } else if (status->window.size != 0 && !status->window.has_expired) {
+        APPEND(o, "New blocks are replaced with empty ones in about ");
+        phrase_add_duration(o->out, o->size, status->window.left_s);
+    } else {
+        APPEND(o, "op-node replaces each block that misses its sequencing window with an empty one");
+    }
+    APPEND(o, ".");
+}
+
 bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_status *status, char *ret, size_t size)
 {
     struct impact o = {.status = status, .out = ret, .size = size};
@@ -123,6 +139,8 @@ bool ctl_describe_impact(const struct ctl_request *req, const struct conductor_s
             APPEND(&o,
                    "THIS STOPS THE CHAIN. No block is committed until somebody runs conductorctl resume, even if nodes "
                    "restart.");
+    } else if (strcmp(command, "batcher stop") == 0) {
+        describe_batcher_stop(&o, status);
     } else if (strcmp(command, "accept-loss") == 0) {
         APPEND(&o, "Committed blocks that only the missing voters have may be reorged. Continue only if these voters "
                    "and their disks are permanently lost (conductorctl doctor names them).");

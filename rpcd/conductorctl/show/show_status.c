@@ -2,6 +2,7 @@
  * queried. */
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/findings/verdict.h"
+#include "rpcd/status_reader/batcher_words.h"
 #include "rpcd/status_reader/status_words.h"
 #include "shared/base/min_max.h"
 
@@ -157,6 +158,14 @@ static void print_next_fork(FILE *out, const struct conductor_status *s)
     fprintf(out, "next hard fork: %s\n", text);
 }
 
+static void print_batcher(FILE *out, const struct conductor_status *s)
+{
+    char line[BATCHER_LINE_SIZE];
+    batcher_words_summarize(s, line);
+    if (line[0] != '\0')
+        fprintf(out, "op-batcher: %s\n", line);
+}
+
 static void print_details(FILE *out, const struct conductor_status *s)
 {
     print_conductor(out, s);
@@ -183,6 +192,7 @@ static char *write_summary(struct terminal t, const struct conductor_status *s)
     FILE *out = draft_open(&draft);
     print_verdict(out, s);
     ctl_print_notices(out, s);
+    print_batcher(out, s);
     print_next_fork(out, s);
     char *text = draft_close(&draft);
     terminal_print(draft_open(&draft), t, 0, text);

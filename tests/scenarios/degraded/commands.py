@@ -111,11 +111,14 @@ UNCHECKED = {
     "accept-loss": "can be reorged out",
     "force-new-cluster": "Committed blocks that only the other nodes have are lost",
     "restore": "blocks that were committed after the backup can be lost",
+    "batcher stop": "are replaced with empty ones",
     "call": "skips the confirmation prompts",
 }
 CHANGE_NO_CLUSTER = {"status", "leader", "active", "members", "events", "history", "timeline", "report", "settings",
                      "payload", "flashblocks", "doctor", "bench-disk", "node logs", "discarded", "backup", "token",
-                     "pki init", "pki issue", "invite", "help"}
+                     "pki init", "pki issue", "invite", "help", "batcher"}
+# These act only on op-batcher, which the table's clusters lack. operate_batcher.py runs them.
+NEED_BATCHER = {"batcher move", "batcher restart", "batcher start", "batcher flush"}
 NEED_KUBERNETES = {"rollout guard", "rollout prepare"}  # tests/kubernetes plays these in degraded clusters.
 
 
@@ -128,7 +131,7 @@ def every_command_has_a_row(s):
 
     names = set(re.findall(r"^  ([a-z-]+(?: [a-z-]+(?= ))?)", read_help(), re.M))
     rows = {name for name in names if any(f"{row.line} ".startswith(f"{name} ") for row in COMMANDS.values())}
-    listed = rows | set(UNCHECKED) | CHANGE_NO_CLUSTER | NEED_KUBERNETES
+    listed = rows | set(UNCHECKED) | CHANGE_NO_CLUSTER | NEED_BATCHER | NEED_KUBERNETES
     assert names == listed, f"without a row: {names - listed}; not a command: {listed - names}"
     for name, warning in UNCHECKED.items():
-        assert warning in " ".join(read_help(name).split()), f"the help of {name} lacks its warning"
+        assert warning in " ".join(read_help(*name.split()).split()), f"the help of {name} lacks its warning"

@@ -15,6 +15,7 @@ oc_add_unit_test(rpcd_forwarded_call SOURCES access/forwarded_call_test.c LIBS o
 oc_add_unit_test(rpcd_inspect_request SOURCES shadow/inspect_request_test.c LIBS oc_rpcd)
 oc_add_unit_test(rpcd_events_json SOURCES status/events_json_test.c LIBS oc_rpcd PkgConfig::CJSON)
 oc_add_unit_test(rpcd_outlook SOURCES status/outlook_test.c LIBS oc_rpcd oc_healthd)
+oc_add_unit_test(rpcd_batcher_overview SOURCES status/batcher_overview_test.c LIBS oc_rpcd oc_healthd)
 oc_add_unit_test(rpcd_batch SOURCES batch_test.c http_helper.c LIBS oc_rpcd)
 oc_add_unit_test(ctl_commands SOURCES conductorctl/conductorctl_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_doctor_evidence SOURCES conductorctl/doctor_evidence_test.c LIBS oc_ctl oc_rpcd)

@@ -233,8 +233,9 @@ static void errors_suggest_a_command_or_its_help(void **state)
         {"drain", "usage: conductorctl drain NAME (see conductorctl drain --help)"},
         {"--bogus node stop --yes", "unknown option '--bogus' (see conductorctl node stop --help)"},
         {"stop --timeout 1",
-         "wait-ready, bootstrap, halt, drain, node restart, migrate (see conductorctl stop --help)"},
-        {"halt --node b", "demote, remove (see conductorctl halt --help)"},
+         "wait-ready, bootstrap, halt, drain, node restart, migrate, batcher move, batcher restart, batcher start, "
+         "batcher stop, batcher flush (see conductorctl stop --help)"},
+        {"halt --node b", "demote, remove, batcher move (see conductorctl halt --help)"},
         {"switchover", "did you mean transfer?"},
         {"failover b", "did you mean transfer?"},
         {"list", "did you mean status, members?"},
