@@ -152,6 +152,8 @@ void publish_page(struct node *n)
     page.highest_level = LEVEL_HIGHEST;
     page.halt = orders_find_published_halt(&n->core);
     page.withholds_blocks = orders_withhold_blocks(&n->core, &n->halts);
+    page.is_batcher_stopped = orders_stop_batcher(&n->core);
+    page.is_forced = storage_former_members(n->core.storage) != NULL;
     page.outside_head = outside_watch_find_published(&n->core, &n->halts.outside);
     page.other_cluster = halt_superseded_find_published(&n->core, &n->superseded);
     page.are_all_paused = n->halts.pauses.are_all_paused;

@@ -48,10 +48,13 @@ static void enter_sandbox(const struct config_rpcd *config)
     sandbox_enter(&needs);
 }
 
-static void note_unserved_miner_call(struct rpcd *app)
+static void note_refused_miner_call(struct rpcd *app, bool is_for_token)
 {
-    channels_notify_supervisor(app->channels, MSG_MINER_ANSWER,
-                               &(struct msg_miner_answer){.error = JSONRPC_METHOD_NOT_FOUND});
+    if (is_for_token)
+        proxy_note_refusal(app, BATCHER_REFUSED_PERMISSION);
+    else
+        channels_notify_supervisor(app->channels, MSG_MINER_ANSWER,
+                                   &(struct msg_miner_answer){.error = JSONRPC_METHOD_NOT_FOUND});
 }
 
 static int build(struct rpcd *app)
@@ -87,7 +90,7 @@ static int build(struct rpcd *app)
                                     .answer_budget = answer_budget,
                                     .try_commit = commit_try_fast_path,
                                     .note_unreadable_commit = commit_note_unreadable,
-                                    .note_unserved_miner_call = note_unserved_miner_call,
+                                    .note_refused_miner_call = note_refused_miner_call,
                                     .count = metrics_count_call,
                                     .metrics = app->metrics,
                                     .refusals = &app->refusals};

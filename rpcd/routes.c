@@ -47,7 +47,7 @@ static void serve_root(struct rpcd *app, struct http_request *req, const struct 
         http_respond_text(req, 405, "method not allowed\n");
     else if (!is_json_type(http_request_header(req, "content-type")))
         refuse_content_type(app, req, caller);
-    else if (app->forwarder == NULL || !forwarder_take(app->forwarder, req))
+    else if (app->forwarder == NULL || caller->is_managed_batcher || !forwarder_take(app->forwarder, req))
         rpc_serve(&app->rpc, req, caller);
 }
 

@@ -94,7 +94,7 @@ static void on_send_drain(void *ctx, struct child *c, uint64_t deadline_ns)
     worker_channel_send_drain(channel_of(ctx, c), deadline_ns);
 }
 
-/* ---- state changes and messages ---- */
+/* ---- state changes ---- */
 
 static void remember_consensus(struct runtime *rt, const struct worker_channel *channel)
 {
@@ -191,6 +191,40 @@ static void on_changed(void *ctx, struct child *c, enum lifecycle_state old, uin
         stop_processes_begin(rt, now_ns, exit_code_after(c), c->reason);
 }
 
+/* ---- op-batcher, whose failure never concerns the other children ---- */
+
+static int on_batcher_prepare(void *ctx, struct child *c, struct spawn_spec *spec, char *error, size_t error_size)
+{
+    struct runtime *rt = ctx;
+    (void)c;
+    return op_batcher_prepare(&rt->op_batcher, spec, error, error_size);
+}
+
+static void on_batcher_spawned(void *ctx, struct child *c, bool ok)
+{
+    (void)ctx;
+    (void)c;
+    (void)ok;
+}
+
+static void on_batcher_changed(void *ctx, struct child *c, enum lifecycle_state old, uint64_t now_ns)
+{
+    struct runtime *rt = ctx;
+    process_events_record(rt->recorder, c, old, now_ns);
+    if (c->state == LIFE_REAPED && c->has_lost_guardian)
+        rt->must_kill_orphans = true;
+    op_batcher_on_change(&rt->op_batcher);
+}
+
+void children_tick_batcher(struct runtime *rt, uint64_t now_ns)
+{
+    const char *how = op_batcher_tick(&rt->op_batcher, now_ns);
+    if (how != NULL)
+        conductor_on_batcher_exit(rt->conductor, now_ns, how);
+}
+
+/* ---- messages ---- */
+
 static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
 {
     struct runtime *rt = ctx;
@@ -202,6 +236,8 @@ static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
         if (health.node_reachable && health.node_incarnation == node->incarnation && node->incarnation != 0)
             child_event(node, now_ns, LIFE_EV_READY);
     }
+    if (msg->type == MSG_BATCHER_CALLS && ((const struct msg_batcher_calls *)msg->body)->is_managed != 0)
+        child_event(&rt->op_batcher.child, now_ns, LIFE_EV_READY);
     if (msg->type == MSG_PEER_STATE) {
         broker_on_peer_state(&rt->broker, msg->body, now_ns);
         return 0;
@@ -288,6 +324,10 @@ void children_init(struct runtime *rt)
     node->node_key = (uint64_t)crc32c(0, rt->opts->storage_dir, strlen(rt->opts->storage_dir)) << 32 |
                      crc32c(0, rt->opts->server_id, strlen(rt->opts->server_id));
     node->limits_ms[LIFE_KILLING] = GUARDIAN_DUMP_MS;
+    rt->batcher_hooks = (struct child_hooks){
+        .ctx = rt, .prepare = on_batcher_prepare, .spawned = on_batcher_spawned, .changed = on_batcher_changed};
+    op_batcher_init_child(&rt->op_batcher, rt->opts, &rt->batcher_hooks, rt->loop, rt->out);
+    rt->op_batcher.child.node_key = ~node->node_key;
     children_apply_options(rt);
 }
 
@@ -327,7 +367,7 @@ static bool is_own_child(void *ctx, pid_t pid)
         if (rt->children[i].pid == pid)
             return true;
     }
-    return rt->leader_hook.process.pid == pid;
+    return rt->leader_hook.process.pid == pid || rt->op_batcher.child.pid == pid;
 }
 
 void children_sweep_orphans(struct runtime *rt)
@@ -347,5 +387,6 @@ void children_check_exits(struct runtime *rt, uint64_t now_ns)
 {
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         child_check_exit(&rt->children[i], now_ns);
+    child_check_exit(&rt->op_batcher.child, now_ns);
     children_sweep_orphans(rt);
 }

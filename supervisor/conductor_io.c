@@ -61,6 +61,18 @@ static void io_node_kill(void *ctx, const char *why, bool disables_el_sync, bool
         child_request_kill(&rt->children[CHILD_NODE], why);
 }
 
+static void io_batcher_start(void *ctx, uint64_t channel_duration)
+{
+    struct runtime *rt = ctx;
+    op_batcher_start(&rt->op_batcher, channel_duration);
+}
+
+static void io_batcher_stop(void *ctx, const char *why)
+{
+    struct runtime *rt = ctx;
+    op_batcher_stop(&rt->op_batcher, why);
+}
+
 static int io_worker_restart(void *ctx, enum proc_role role)
 {
     struct runtime *rt = ctx;
@@ -109,6 +121,8 @@ void conductor_io_fill(struct runtime *rt, struct conductor_io *ret)
         .node_stop = io_node_stop,
         .node_restart = io_node_restart,
         .node_kill = io_node_kill,
+        .batcher_start = io_batcher_start,
+        .batcher_stop = io_batcher_stop,
         .worker_restart = io_worker_restart,
         .publish = io_publish,
         .stop_finished = io_stop_finished,

@@ -173,6 +173,7 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
         worker_channel_tick(&rt->channels[i], now_ns, overslept_ns);
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         child_tick(&rt->children[i], now_ns);
+    children_tick_batcher(rt, now_ns);
     children_sweep_orphans(rt);
     reload_tick(rt, now_ns);
     send_certificates(rt, now_ns);
@@ -197,6 +198,7 @@ static uint64_t turn(struct runtime *rt, uint64_t now_ns, uint64_t overslept_ns)
     }
     for (unsigned i = 0; i < CHILD_COUNT; i++)
         deadline_ns = min_u64(deadline_ns, child_next_deadline(&rt->children[i]));
+    deadline_ns = min_u64(deadline_ns, child_next_deadline(&rt->op_batcher.child));
     deadline_ns = min_u64(deadline_ns, stop_processes_deadline(rt));
     /* No message announces a change to the consensus worker's shared page, so the loop must wake regularly to read it.
      * While this node leads, the loop wakes every PAGE_BEAT_MS. Otherwise it is enough to wake for the workers'

@@ -9,6 +9,7 @@
 #include "supervisor/process/certificate_files.h"
 #include "supervisor/process/channel_broker.h"
 #include "supervisor/process/child.h"
+#include "supervisor/process/op_batcher.h"
 #include "supervisor/process/op_node.h"
 #include "supervisor/process/worker_channel.h"
 #include "supervisor/process/worker_start.h"
@@ -42,8 +43,9 @@ struct runtime {
     struct role_users users;
     struct workers workers;
     struct op_node op_node;
+    struct op_batcher op_batcher;
     struct leader_hook leader_hook;
-    struct child_hooks hooks;
+    struct child_hooks hooks, batcher_hooks;
     struct child children[CHILD_COUNT];         /* Indexed by CHILD_CONSENSUS to CHILD_NODE. */
     struct worker_channel channels[CHILD_NODE]; /* The workers' control channels, indexed like `children`. */
     /* The control socket and configuration file for the worker being spawned, or -1 outside a spawn. */
@@ -95,6 +97,8 @@ void children_apply_options(struct runtime *rt);
 void children_start_workers(struct runtime *rt);
 /* Requests the first start of the managed op-node once healthd and rpcd are running. */
 void children_start_node_when_due(struct runtime *rt);
+/* Executes the requests for op-batcher, and tells the conductor when its process has ended. */
+void children_tick_batcher(struct runtime *rt, uint64_t now_ns);
 /* Reaps each worker or guardian that has exited, and then any orphaned descendants (see children_sweep_orphans). */
 void children_check_exits(struct runtime *rt, uint64_t now_ns);
 /* Reaps the orphans that have exited. Orphans are descendants that were reparented to the supervisor when their parent

@@ -114,6 +114,16 @@ static int make_op_node(struct runtime *rt, char *const envp[], char *error, siz
     return op_node_init(&rt->op_node, rt->opts, &rt->users.op_node, envp, url, error, error_size);
 }
 
+/* The token also tells this op-batcher from any other, so it is used even if rpcd requires none. */
+static int make_op_batcher(struct runtime *rt, char *const envp[], char *error, size_t error_size)
+{
+    char address[128], url[256];
+    port_local_address(rt->opts->rpc_host, rt->broker.rpc_port, address, sizeof address);
+    snprintf(url, sizeof url, "http://op-batcher:%s@%s", rt->workers.batcher_token, address);
+    const int rc = role_users_find_batcher(rt->opts, &rt->op_batcher.user, error, error_size);
+    return rc < 0 ? rc : op_batcher_init(&rt->op_batcher, rt->opts, envp, url, error, error_size);
+}
+
 static void fill_broker(struct runtime *rt)
 {
     rt->broker.consensus = &rt->channels[CHILD_CONSENSUS];
@@ -146,6 +156,8 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
         rc = open_admin_socket(rt, envp, error, error_size);
     if (rc == 0)
         rc = make_op_node(rt, envp, error, error_size);
+    if (rc == 0)
+        rc = make_op_batcher(rt, envp, error, error_size);
     if (rc < 0)
         return rc;
     snprintf(error, error_size, "cannot set up the supervisor");
@@ -182,6 +194,7 @@ void setup_free(struct runtime *rt)
     page_free(rt->page);
     recorder_free(rt->recorder);
     op_node_free(&rt->op_node);
+    op_batcher_free(&rt->op_batcher);
     workers_free(&rt->workers);
     loop_free(rt->loop);
     fd_close(&rt->signal_fd);

@@ -169,7 +169,7 @@ bool orders_find_loss(const struct core *core, const struct halt_state *halts, c
                       const struct orders *orders, char ret_text[TEXT_SIZE])
 {
     ret_text[0] = '\0';
-    if (m->order.verb == ORDER_VERB_DRAIN)
+    if (m->order.verb == ORDER_VERB_DRAIN && strcmp(m->order.text, BATCHER_DRAIN_NAME) != 0)
         return find_drain_loss(core, orders, m->order.text, ret_text);
     return m->order.verb == ORDER_VERB_END_HALT && find_end_halt_loss(core, halts, orders, ret_text);
 }

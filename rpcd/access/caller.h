@@ -18,6 +18,7 @@ struct caller {
     /* The credential's name for events, such as "operate token", or NULL for the admin socket. */
     const char *token_label;
     bool is_managed_node;     /* The caller has the managed op-node's token, which is valid on this node only. */
+    bool is_managed_batcher;  /* The same for the managed op-batcher. */
     bool has_only_go_methods; /* `access` applies only to the methods that the Go op-conductor also has. */
     /* The conductor has no tokens, and the caller has used neither loopback nor the admin socket
      * (rpc/remote_callers.h). */

@@ -12,9 +12,11 @@ void credentials_init(struct credentials *c, const struct config_rpcd *config)
     /* Forwarded calls are signed with a derived key instead of the JWT secret, so that the signature of a call can
      * never be used as a token. */
     static const char KEY_TEXT[] = "op-conductor key for calls";
+    if (config->jwt_secret_count != 0)
+        memset(c, 0, sizeof *c);
+    memcpy(c->batcher_token, config->batcher_token, RPC_TOKEN_SIZE);
     if (config->jwt_secret_count == 0)
         return;
-    memset(c, 0, sizeof *c);
     c->is_required = true;
     c->keys.count = config->jwt_secret_count < JWT_SECRETS_MAX ? config->jwt_secret_count : JWT_SECRETS_MAX;
     for (size_t s = 0; s < c->keys.count; s++) {
@@ -48,6 +50,9 @@ static struct caller find_token(const struct credentials *c, const char *token)
     if (CRYPTO_memcmp(token, c->node_token, RPC_TOKEN_SIZE) == 0)
         caller = (struct caller){
             .access = ACCESS_READ | ACCESS_NODE, .token_label = "op-node's token", .is_managed_node = true};
+    if (CRYPTO_memcmp(token, c->batcher_token, RPC_TOKEN_SIZE) == 0)
+        caller = (struct caller){
+            .access = ACCESS_READ | ACCESS_BATCHER, .token_label = "op-batcher's token", .is_managed_batcher = true};
     return caller;
 }
 
@@ -70,23 +75,31 @@ static const char *skip_scheme(const char *authorization, const char *scheme)
     return authorization + len + strspn(authorization + len, " ");
 }
 
+/* Returns the token in an Authorization header, which may be in `ret_text`, or NULL. */
+static const char *read_token(const char *authorization, char ret_text[PASSWORD_MAX_BYTES])
+{
+    const char *basic = skip_scheme(authorization, "Basic");
+    if (basic == NULL || base64_decode(basic, strlen(basic), ret_text, PASSWORD_MAX_BYTES) < 0)
+        return skip_scheme(authorization, "Bearer");
+    const char *colon = strchr(ret_text, ':');
+    return colon != NULL ? colon + 1 : NULL;
+}
+
 struct caller credentials_check(const struct credentials *c, const char *authorization, uint64_t now_s,
                                 const char **ret_problem)
 {
     char text[PASSWORD_MAX_BYTES];
+    const char *token = authorization != NULL ? read_token(authorization, text) : NULL;
     *ret_problem = NULL;
     if (!c->is_required)
-        return (struct caller){.access = ACCESS_ALL, .token_label = "no token"};
+        return (struct caller){.access = ACCESS_ALL,
+                               .token_label = "no token",
+                               .is_managed_batcher = token != NULL && find_token(c, token).is_managed_batcher};
     if (authorization == NULL) {
         *ret_problem =
             "this conductor needs a token. To get one, run conductorctl token on its machine. Put it into the "
             "URL: http://any:TOKEN@HOST:PORT";
         return (struct caller){.access = 0};
-    }
-    const char *token = skip_scheme(authorization, "Bearer"), *basic = skip_scheme(authorization, "Basic");
-    if (basic != NULL && base64_decode(basic, strlen(basic), text, sizeof text) >= 0) {
-        const char *colon = strchr(text, ':');
-        token = colon != NULL ? colon + 1 : NULL;
     }
     if (token != NULL && strchr(token, '.') != NULL)
         return check_jwt(c, token, now_s, ret_problem);

@@ -13,6 +13,8 @@ struct credentials {
     uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char tokens[JWT_SECRETS_MAX][TOKEN_KIND_COUNT][RPC_TOKEN_SIZE];
     char node_token[RPC_TOKEN_SIZE]; /* The token of the managed op-node. */
+    char
+        batcher_token[RPC_TOKEN_SIZE]; /* The token of the managed op-batcher, which counts even if none is required. */
 };
 
 /* Derives the accepted tokens from the JWT secrets in `config`, at the start and after a reload. If `config` has no

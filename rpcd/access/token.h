@@ -5,8 +5,8 @@
  *   password into a URL, and is valid until the secret changes. Its holder cannot derive the secret or another token.
  * - A JSON web token is signed by a caller that has the secret itself. It allows everything, but expires after 60 s.
  *
- * In addition, a managed op-node gets a token of its own from the supervisor, which credentials.c accepts on this node
- * only. */
+ * In addition, a managed op-node and a managed op-batcher each get a token from the supervisor, which credentials.c
+ * accepts on this node only. */
 #ifndef OC_RPCD_ACCESS_TOKEN_H
 #define OC_RPCD_ACCESS_TOKEN_H
 

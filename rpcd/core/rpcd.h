@@ -6,6 +6,7 @@
 #include "rpcd/access/forwarded_call.h"
 #include "rpcd/access/web_origins.h"
 #include "rpcd/rpc/calls.h"
+#include "rpcd/status/batcher_calls.h"
 #include "rpcd/status/status.h"
 #include "rpcd/status_page/event_stream.h"
 #include "shared/outbound/outbound.h"
@@ -30,6 +31,8 @@ struct rpcd {
     unsigned forwarded_in_flight; /* The number of calls forwarded to other members and not yet answered. */
     struct web_origins origins;
     struct refusals refusals;
+    struct batcher_calls batcher_calls;
+    uint64_t batcher_refused_ms; /* When the supervisor was last told of a refused call of op-batcher. */
     struct rpc_service rpc;
     struct channels *channels;
     struct commits *commits;

@@ -1,6 +1,7 @@
-/* conductor_halt, conductor_endHalt, conductor_drain, conductor_undrain, conductor_takeOver and conductor_handBack.
- * Consensus commits each as a log entry that changes the cluster's orders. If consensus does not answer, that entry may
- * still be committed, so the caller is told that the outcome is unconfirmed. */
+/* conductor_halt, conductor_endHalt, conductor_drain, conductor_undrain, conductor_takeOver, conductor_handBack,
+ * conductor_stopBatcher and conductor_startBatcher. Consensus commits each as a log entry that changes the cluster's
+ * orders. If consensus does not answer, that entry may still be committed, so the caller is told that the outcome is
+ * unconfirmed. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -72,7 +73,8 @@ void submit_order(struct rpc_call *call)
     static const enum order_verb verbs[METHOD_COUNT] = {
         [METHOD_HALT] = ORDER_VERB_HALT,           [METHOD_END_HALT] = ORDER_VERB_END_HALT,
         [METHOD_DRAIN] = ORDER_VERB_DRAIN,         [METHOD_UNDRAIN] = ORDER_VERB_UNDRAIN,
-        [METHOD_TAKE_OVER] = ORDER_VERB_TAKE_OVER, [METHOD_HAND_BACK] = ORDER_VERB_HAND_BACK};
+        [METHOD_TAKE_OVER] = ORDER_VERB_TAKE_OVER, [METHOD_HAND_BACK] = ORDER_VERB_HAND_BACK,
+        [METHOD_STOP_BATCHER] = ORDER_VERB_DRAIN,  [METHOD_START_BATCHER] = ORDER_VERB_UNDRAIN};
     const uint64_t deadline_ns = clock_mono_ns() + TIMEOUT_NS;
     struct msg_order m = {.order.verb = verbs[call->msg.method->id], .deadline_mono_ns = deadline_ns - MARGIN_NS};
     if (m.order.verb == ORDER_VERB_HALT)
@@ -80,9 +82,16 @@ void submit_order(struct rpc_call *call)
     else
         m.is_forced = rpc_arg_flag(call, m.order.verb == ORDER_VERB_DRAIN ? 1 : 0);
     char text[TEXT_MAX_BYTES] = "";
-    const bool names_member = m.order.verb == ORDER_VERB_DRAIN || m.order.verb == ORDER_VERB_UNDRAIN;
-    if (names_member && !read_member_argument(call, 0, text))
+    const enum method_id id = call->msg.method->id;
+    if (id == METHOD_STOP_BATCHER || id == METHOD_START_BATCHER)
+        strcpy(text, BATCHER_DRAIN_NAME);
+    if ((id == METHOD_DRAIN || id == METHOD_UNDRAIN) && !read_member_argument(call, 0, text))
         return;
+    /* More callers may drain a member than stop op-batcher. */
+    if ((id == METHOD_DRAIN || id == METHOD_UNDRAIN) && strcmp(text, BATCHER_DRAIN_NAME) == 0) {
+        rpc_reply_outcome(call, OC_EUNKNOWN, "no member is called " BATCHER_DRAIN_NAME);
+        return;
+    }
     if (m.order.verb == ORDER_VERB_HALT && call->args.count > 0 && !rpc_arg_string(call, 0, text, sizeof text))
         return;
     for (char *at = text; (at = strchr(at, '\n')) != NULL;)

@@ -1,9 +1,10 @@
 /* Proxies methods to op-node or the execution client, without changing parameters or results. Most of these methods are
- * served only while this node leads. */
+ * served only while this node leads, or to its managed op-batcher. */
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
 #include "rpcd/status/batcher_access.h"
+#include "shared/base/clock.h"
 #include "shared/base/err.h"
 
 #include <ctype.h>
@@ -12,9 +13,11 @@
 #include <string.h>
 
 #define PROXY_TIMEOUT_MS 10000
+#define REFUSAL_EVERY_MS 1000
 
 static const char not_leader[] = "refusing to proxy request to non-leader sequencer";
 static const char withheld[] = "the chain is halted, and withholds the blocks that are not safe yet";
+static const char uncommitted[] = "this member does not know that the cluster has committed this block";
 
 /* The maximum bit lengths of the hex arguments. BLOCK_BITS is 63 because the Go op-conductor parses block numbers as
  * int64. */
@@ -115,6 +118,19 @@ static bool asks_for_withheld_block(const struct rpc_call *call)
     return strtoull(block.at + 1, NULL, 16) > last; /* check_args() has found a hex number before the quote. */
 }
 
+static bool asks_for_uncommitted_block(const struct rpc_call *call)
+{
+    const struct status *s = &call->app->status;
+    const struct json_span block = call->args.value[0];
+    struct page_consensus consensus;
+    struct page_supervisor supervisor;
+    if (call->msg.method->id != METHOD_BLOCK_BY_NUMBER || is_tag(block) ||
+        !status_read_consensus_any_age(s, &consensus))
+        return false;
+    const bool sequences = status_read_supervisor(s, &supervisor) && supervisor.active == NODE_YES;
+    return strtoull(block.at + 1, NULL, 16) > batcher_access_last_managed_block(&consensus, sequences);
+}
+
 /* Returns why the call must be refused, or NULL. Only the leader, or the node that stands in for the sequencer,
  * proxies read methods, because clients such as op-batcher use them to find the active sequencer. */
 static const char *find_refusal(const struct rpc_call *call)
@@ -122,10 +138,67 @@ static const char *find_refusal(const struct rpc_call *call)
     const struct status *s = &call->app->status;
     if (call->msg.method->access != ACCESS_READ)
         return NULL;
-    if (!status_answers_leader(s) && !stands_in_for_sequencer(s))
+    const bool is_managed = rpc_call_caller(call)->is_managed_batcher;
+    if (!is_managed && !status_answers_leader(s) && !stands_in_for_sequencer(s))
         return not_leader;
-    return asks_for_withheld_block(call) ? withheld : NULL;
+    if (asks_for_withheld_block(call))
+        return withheld;
+    return is_managed && asks_for_uncommitted_block(call) ? uncommitted : NULL;
 }
+
+/* ---- op-batcher's calls ---- */
+
+void proxy_note_refusal(struct rpcd *app, enum batcher_refusal refusal)
+{
+    if (clock_mono_ms() < app->batcher_refused_ms + REFUSAL_EVERY_MS)
+        return;
+    app->batcher_refused_ms = clock_mono_ms();
+    channels_notify_supervisor(app->channels, MSG_BATCHER_REFUSED, &(struct msg_batcher_refused){refusal});
+}
+
+/* A quantity above 64 bits becomes UINT64_MAX, which as a limit means the same. */
+static uint64_t read_quantity(const struct rpc_call *call, unsigned index)
+{
+    return strtoull(call->args.value[index].at + 1, NULL, 16);
+}
+
+static void note_call(const struct rpc_call *call, enum batcher_call_kind kind)
+{
+    const struct caller *caller = rpc_call_caller(call);
+    char from[BATCHER_CALLER_SIZE];
+    struct msg_batcher_calls message;
+    struct batcher_call noted = {.kind = kind,
+                                 .is_managed = caller->is_managed_batcher,
+                                 .has_batcher_token = caller->access == (ACCESS_READ | ACCESS_BATCHER),
+                                 .from = from};
+    /* An indexer or a dashboard has the read token. */
+    if ((caller->access & ACCESS_BATCHER) == 0)
+        return;
+    http_request_peer(rpc_call_request(call), from, sizeof from);
+    if (kind == BATCHER_CALL_LOAD)
+        noted.number = read_quantity(call, 0);
+    if (kind == BATCHER_CALL_THROTTLE)
+        noted.throttle = (struct batcher_throttle){1, read_quantity(call, 0), read_quantity(call, 1)};
+    if (batcher_calls_note(&call->app->batcher_calls, &noted, clock_mono_ms(), &message))
+        channels_notify_supervisor(call->app->channels, MSG_BATCHER_CALLS, &message);
+}
+
+static void note_request(const struct rpc_call *call)
+{
+    if (call->msg.method->id == METHOD_SET_MAX_DA_SIZE)
+        note_call(call, BATCHER_CALL_THROTTLE);
+    else
+        note_call(call, call->msg.method->id == METHOD_ROLLUP_CONFIG ? BATCHER_CALL_START : BATCHER_CALL_POLL);
+}
+
+static void note_result(const struct rpc_call *call, struct json_span result)
+{
+    if (call->msg.method->id == METHOD_BLOCK_BY_NUMBER && !is_tag(call->args.value[0]) && rpc_arg_flag(call, 1) &&
+        !json_span_is(result, "null"))
+        note_call(call, BATCHER_CALL_LOAD);
+}
+
+/* ---- forwarding ---- */
 
 /* An answer from op-node or the execution client that has yet to be relayed to the caller. */
 struct answer {
@@ -160,6 +233,8 @@ static void reply_answer(void *ctx)
     const char *refusal = find_refusal(a->call);
     if (a->rc >= 0 && a->call->msg.method->id == METHOD_SET_MAX_DA_SIZE)
         note_miner_answer(a);
+    if (a->rc >= 0 && a->error.len == 0 && refusal == NULL)
+        note_result(a->call, a->result);
     if (a->rc < 0)
         rpc_reply_error(a->call, JSONRPC_SERVER, "%d %s", a->status,
                         a->status / 100 == 2 ? "answer is not JSON-RPC" : "from the upstream");
@@ -198,6 +273,12 @@ static void forward(struct rpc_call *call, const char *url)
     size_t len = 0;
     if (!check_args(call))
         return;
+    note_request(call);
+    /* The limits reach all sequencers in this member's status report (healthd/batcher/). */
+    if (call->msg.method->id == METHOD_SET_MAX_DA_SIZE && rpc_call_caller(call)->is_managed_batcher) {
+        rpc_reply_bool(call, true);
+        return;
+    }
     const char *refusal = find_refusal(call);
     if (refusal != NULL) {
         rpc_reply_error(call, JSONRPC_SERVER, "%s", refusal);
@@ -206,6 +287,8 @@ static void forward(struct rpc_call *call, const char *url)
     /* Only a witness has no URL to proxy to. It must not answer "method not found" (-32601), because op-batcher exits
      * on that error. */
     if (url[0] == '\0') {
+        if (call->msg.method->id == METHOD_SET_MAX_DA_SIZE)
+            proxy_note_refusal(call->app, BATCHER_REFUSED_WITNESS);
         rpc_reply_error(call, JSONRPC_SERVER, "this node is a witness and has no clients to proxy to: use a sequencer");
         return;
     }

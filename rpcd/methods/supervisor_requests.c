@@ -30,6 +30,10 @@ static const struct admin_row {
     [METHOD_STOP_NODE] = {ADMIN_NODE_STOP, LONG_TIMEOUT_MS, "timeout to stop op-node"},
     [METHOD_RESTART_NODE] = {ADMIN_NODE_RESTART, LONG_TIMEOUT_MS, "timeout to restart op-node"},
     [METHOD_RESTART_WORKER] = {ADMIN_RESTART_WORKER, LONG_TIMEOUT_MS, "timeout to restart the worker"},
+    [METHOD_MOVE_BATCHER] = {ADMIN_BATCHER_MOVE, SWITCH_TIMEOUT_MS, "timeout to move op-batcher"},
+    [METHOD_RESTART_BATCHER] = {ADMIN_BATCHER_RESTART, SWITCH_TIMEOUT_MS, "timeout to restart op-batcher"},
+    [METHOD_FLUSH_BATCHER] = {ADMIN_BATCHER_FLUSH, SWITCH_TIMEOUT_MS, "timeout to flush op-batcher"},
+    [METHOD_TAKE_BATCHER] = {ADMIN_BATCHER_TAKE, SWITCH_TIMEOUT_MS, "timeout to start op-batcher"},
 };
 
 static void on_answer(void *ctx, int rc, const void *body, int *fd)
@@ -58,7 +62,9 @@ void ask_supervisor(struct rpc_call *call)
     admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
     if (row->verb == ADMIN_MIGRATE)
         (void)rpc_arg_u64(call, 0, &admin.elapsed_ms);
-    if (call->msg.method->params[0] == 's' && !read_member_argument(call, 0, admin.id))
+    const bool names_member =
+        call->msg.method->params[0] == 's' || (row->verb == ADMIN_BATCHER_MOVE && call->args.count > 0);
+    if (names_member && !read_member_argument(call, 0, admin.id))
         return;
     if (call->args.count > 1 && !rpc_arg_string(call, 1, admin.addr, sizeof admin.addr))
         return;

@@ -230,9 +230,9 @@ void rpc_reply_outcome(struct rpc_call *call, int rc, const char *text)
 
 /* ---- requests ---- */
 
-static bool is_served(const struct rpc_service *service, const struct method *m)
+static bool is_served(const struct rpc_exchange *x, const struct method *m)
 {
-    return service->has_proxy || m->kind != KIND_PROXY;
+    return x->service->has_proxy || x->caller.is_managed_batcher || m->kind != KIND_PROXY;
 }
 
 /* Parses one call and checks its arguments. This may run in a thread, so it must not answer the call or update
@@ -240,7 +240,7 @@ static bool is_served(const struct rpc_service *service, const struct method *m)
 static void read_call(struct rpc_call *call, struct json_span text, struct jsonrpc_error *ret_error)
 {
     jsonrpc_parse(text, &call->msg, ret_error);
-    if (ret_error->code == 0 && !is_served(call->exchange->service, call->msg.method))
+    if (ret_error->code == 0 && !is_served(call->exchange, call->msg.method))
         jsonrpc_set_error(ret_error, JSONRPC_METHOD_NOT_FOUND, "the method %s does not exist/is not available",
                           call->msg.method_name);
     if (ret_error->code == 0)
@@ -342,8 +342,9 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
     if (e->code != 0 || !may_execute(call, e)) {
         if (m != NULL || !call->exchange->is_batch)
             note_if_commit(call->exchange, m, e->message);
-        if (m != NULL && m->id == METHOD_SET_MAX_DA_SIZE && !is_served(call->exchange->service, m))
-            call->exchange->service->note_unserved_miner_call(call->app);
+        if (m != NULL && m->id == METHOD_SET_MAX_DA_SIZE &&
+            (!is_served(call->exchange, m) || e->reason == REASON_FORBIDDEN))
+            call->exchange->service->note_refused_miner_call(call->app, is_served(call->exchange, m));
         rpc_reply_failure(call, e);
         return;
     }

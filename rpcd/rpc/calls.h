@@ -40,8 +40,9 @@ struct rpc_service {
     void (*try_commit)(struct rpc_call *call, struct json_span payload);
     /* Counts and logs a commit that is refused before it reaches its handler. */
     void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
-    /* Reports that op-batcher's miner_setMaxDASize was refused for lack of the proxy, on which op-batcher exits. */
-    void (*note_unserved_miner_call)(struct rpcd *app);
+    /* Reports that op-batcher's miner_setMaxDASize was refused, for its token or for lack of the proxy. op-batcher
+     * exits on the second. */
+    void (*note_refused_miner_call)(struct rpcd *app, bool is_for_token);
     /* Counts an answered call in the metrics. `method` is NULL if it is unknown, and `code` is the JSON-RPC error code
      * or 0. */
     void (*count)(struct metrics *metrics, const struct method *method, int code, uint64_t took_ns,

@@ -64,3 +64,10 @@ uint64_t batcher_access_last_block(const struct page_consensus *c, const char *s
         return UINT64_MAX;
     return heads_derived_number(&self->report);
 }
+
+uint64_t batcher_access_last_managed_block(const struct page_consensus *c, bool sequences)
+{
+    FOR_EACH_PAGE_SERVER (s, c)
+        sequences = sequences || (heads_are_usable(c, s) && s->report.sequencing != 0);
+    return sequences || c->head_valid == 0 ? UINT64_MAX : c->head.number;
+}

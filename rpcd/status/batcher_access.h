@@ -4,7 +4,9 @@
  * does, the last acknowledged blocks miss their sequencing window, and op-node replaces them. So while an operator
  * keeps the chain from running, one node stands in for the sequencer until those blocks are safe.
  *
- * With a single URL, op-batcher never asks. A halt that withholds its blocks must therefore refuse to show them. */
+ * With a single URL, op-batcher never asks. A halt that withholds its blocks must therefore refuse to show them.
+ *
+ * The managed op-batcher calls only its own conductor, which serves it whether it leads or not. */
 #ifndef OC_RPCD_STATUS_BATCHER_ACCESS_H
 #define OC_RPCD_STATUS_BATCHER_ACCESS_H
 
@@ -17,5 +19,9 @@
 bool batcher_access_stands_in(const struct page_consensus *c, const char *self_id);
 /* Returns the newest block that the member `self_id` may show, which is UINT64_MAX unless a halt withholds blocks. */
 uint64_t batcher_access_last_block(const struct page_consensus *c, const char *self_id);
+/* Returns the newest block that this member may show to its managed op-batcher. A member that hears of no sequencer may
+ * be cut off and replaced as the holder, while its op-node still gets blocks by gossip. So it stops at its consensus
+ * head. `sequences` says whether its own op-node does. */
+uint64_t batcher_access_last_managed_block(const struct page_consensus *c, bool sequences);
 
 #endif

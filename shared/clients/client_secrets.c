@@ -18,3 +18,13 @@ const struct client_secret client_secrets[] = {
     {"signer.endpoint", NULL, SECRET_FORM_URL, false, {OF_OP_NODE("SIGNER_ENDPOINT")}},
     {"conductor.rpc", NULL, SECRET_FORM_URL, false, {OF_ALL("CONDUCTOR_RPC")}},
 };
+
+#define OF_BATCHER(name) [CLIENT_OP_NODE] = "OP_BATCHER_" name
+
+const struct client_secret batcher_secrets[] = {
+    {"private-key", NULL, SECRET_FORM_KEY, false, {OF_BATCHER("PRIVATE_KEY")}},
+    {"mnemonic", NULL, SECRET_FORM_KEY, false, {OF_BATCHER("MNEMONIC")}},
+    {"signer.header", NULL, SECRET_FORM_KEY, true, {OF_BATCHER("SIGNER_HEADER")}},
+    {"signer.endpoint", NULL, SECRET_FORM_URL, false, {OF_BATCHER("SIGNER_ENDPOINT")}},
+    {"l1-eth-rpc", NULL, SECRET_FORM_URL, false, {OF_BATCHER("L1_ETH_RPC")}},
+};

@@ -19,4 +19,8 @@ struct client_secret {
 #define CLIENT_SECRET_COUNT 12
 extern const struct client_secret client_secrets[CLIENT_SECRET_COUNT];
 
+/* op-batcher parses its flags with op-node's library, so its variables stand in the place of op-node's. */
+#define BATCHER_SECRET_COUNT 5
+extern const struct client_secret batcher_secrets[BATCHER_SECRET_COUNT];
+
 #endif

@@ -130,6 +130,9 @@ struct batcher_report {
     uint64_t posted_s; /* When the sender last saw the cluster's safe head advance. */
 };
 
+/* Returns a clause that gives an enum batcher_reason, such as "its former holder is gone". */
+const char *batcher_reason_text(uint32_t reason);
+
 static inline bool batcher_is_candidate(const struct batcher_report *r)
 {
     return r->fitness > FITNESS_NO_COMMAND;

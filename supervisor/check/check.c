@@ -3,6 +3,7 @@
 #include "shared/base/log.h"
 #include "supervisor/check/check_kernel.h"
 #include "supervisor/process/certificate_files.h"
+#include "supervisor/process/op_batcher.h"
 #include "supervisor/process/op_node.h"
 
 #include <stdio.h>
@@ -20,6 +21,18 @@ static int check_op_node(struct options *opts, char *const envp[], char *error, 
         opts->node_user[0] = '\0';
     int rc = op_node_init(&op_node, opts, &unchanged, envp, "", error, error_size);
     op_node_free(&op_node);
+    return rc;
+}
+
+static int check_op_batcher(const struct options *opts, char *const envp[], char *error, size_t error_size)
+{
+    static struct op_batcher op_batcher;
+    int rc = op_batcher_init(&op_batcher, opts, envp, "", error, error_size);
+    if (rc == 0 && opts->batcher_argv != NULL)
+        rc = op_batcher_find_program(&op_batcher, error, error_size);
+    if (rc == 0 && opts->batcher_user[0] != '\0')
+        rc = role_users_find_batcher(opts, &op_batcher.user, error, error_size);
+    op_batcher_free(&op_batcher);
     return rc;
 }
 
@@ -44,6 +57,8 @@ static int check_setup(struct options *opts, char *const envp[], char *error, si
         rc = check_ports_and_paths(opts, error, error_size);
     if (rc == 0)
         rc = check_op_node(opts, envp, error, error_size);
+    if (rc == 0)
+        rc = check_op_batcher(opts, envp, error, error_size);
     if (rc == 0)
         rc = check_in_worker(&workers, ROLE_CONSENSUS, error, error_size);
     if (rc == 0)

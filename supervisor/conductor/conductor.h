@@ -29,6 +29,11 @@ struct conductor_io {
      * With `disables_el_sync`, the next op-node process starts from its execution client's head instead of waiting for
      * a block. With `wants_dump`, op-node first writes a goroutine dump. */
     void (*node_kill)(void *ctx, const char *why, bool disables_el_sync, bool wants_dump);
+    /* Starts the managed op-batcher, with this --max-channel-duration unless the operator has set one. Each call is
+     * followed by one conductor_on_batcher_exit(), but never from within a callback. */
+    void (*batcher_start)(void *ctx, uint64_t channel_duration);
+    /* Kills it. `why` is a string literal for the log. */
+    void (*batcher_stop)(void *ctx, const char *why);
     /* Restarts a worker. Returns 0 or a negative error code. */
     int (*worker_restart)(void *ctx, enum proc_role role);
     /* Publishes the supervisor's shared memory page. The event loop fills in children[] and log_dropped_total, which
@@ -71,6 +76,9 @@ void conductor_set_rpcd_cut_off(struct conductor *c, uint64_t now_ns, bool is_cu
 
 /* Reports that the managed op-node was spawned (`up`) or has exited. */
 void conductor_on_node(struct conductor *c, uint64_t now_ns, bool up, uint32_t incarnation);
+
+/* Reports that the managed op-batcher has exited, or could not be started. `failure` says how. */
+void conductor_on_batcher_exit(struct conductor *c, uint64_t now_ns, const char *failure);
 
 /* Sets the reader of a worker's shared memory page, or NULL when the worker is gone. The reader must stay valid until
  * it is replaced. The conductor uses only the page of ROLE_CONSENSUS. */

@@ -6,10 +6,14 @@
  *   3. decide/     derives the next action, or the reason to wait, without any effects.
  *   4. sequencer/  executes the action by sending commands to healthd and consensus.
  *
- * The answer to a command arrives as a later input. incident/ only explains stalls and elections to operators. */
+ * The answer to a command arrives as a later input. incident/ only explains stalls and elections to operators.
+ * batcher/ reads the same facts to run and watch op-batcher, and nothing else reads its state. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 #define OC_SUPERVISOR_CONDUCTOR_CONDUCTOR_INTERNAL_H
 
+#include "supervisor/conductor/batcher/assignment.h"
+#include "supervisor/conductor/batcher/holder.h"
+#include "supervisor/conductor/batcher/unmanaged.h"
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/conductor/decide/attempt.h"
 #include "supervisor/conductor/decide/decide.h"
@@ -52,6 +56,18 @@ struct published {
     uint64_t status_report_due_ns;
 };
 
+struct batcher_watch {
+    struct assignment_state assignment;
+    struct holder holder;
+    struct unmanaged_watch unmanaged;
+    struct msg_batcher_duties duties; /* What healthd was last told. */
+    struct batcher_account account;
+    enum batcher_refusal refusal;
+    uint64_t refused_ns;
+    uint64_t safe_number, posted_s; /* The highest safe block, and when it became so. */
+    bool was_forced;                /* The last value of page_consensus.is_forced. */
+};
+
 struct conductor {
     struct conductor_io io;
     struct facts facts;
@@ -79,6 +95,8 @@ struct conductor {
     struct health_log health_log;
     struct quorum_log quorum_log;
     struct miner_answers miner_answers;
+    struct batcher_watch batcher;
+    uint64_t created_ns, proxy_poll_ns; /* The second is when a load balancer last polled this node, or 0. */
 };
 
 static inline int conductor_send(struct conductor *c, enum proc_role to, enum msg_type type, uint64_t request_id,
@@ -124,6 +142,13 @@ void restart_node_on_time(struct conductor *c);
  * which would gossip the uncommitted block can be killed first. */
 void restart_node_on_failed_commit(struct conductor *c, uint64_t request_id);
 void restart_node_on_process(struct conductor *c, bool is_up);
+
+/* ---- manage_batcher.c ---- */
+void batcher_on_time(struct conductor *c);
+/* Handles MSG_BATCHER_CALLS, MSG_BATCHER_REFUSED and MSG_BATCHER_ACCOUNT. */
+void batcher_on_message(struct conductor *c, const struct chan_msg *msg);
+int batcher_on_request(struct conductor *c, const struct msg_admin *request, char ret_text[TEXT_SIZE]);
+struct batcher_report batcher_make_report(const struct conductor *c);
 
 /* ---- record_recover_mode.c ---- */
 void record_recover_mode(struct conductor *c);

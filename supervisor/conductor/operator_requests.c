@@ -374,6 +374,11 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
         f->controls.migration_due_ns = 0;
         f->controls.migration_aborted_ns = f->now_ns;
         return 0;
+    case ADMIN_BATCHER_MOVE:
+    case ADMIN_BATCHER_RESTART:
+    case ADMIN_BATCHER_FLUSH:
+    case ADMIN_BATCHER_TAKE:
+        return batcher_on_request(c, a, ret_text);
     default:
         snprintf(ret_text, TEXT_SIZE, "unknown request");
         return -EINVAL;

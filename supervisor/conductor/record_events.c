@@ -428,6 +428,10 @@ void events_note_request(struct conductor *c, const struct msg_admin *a)
         [ADMIN_RESTART_WORKER] = "restart worker",
         [ADMIN_MIGRATE] = "migrate",
         [ADMIN_ABORT_MIGRATION] = "abort migration",
+        [ADMIN_BATCHER_MOVE] = "move op-batcher",
+        [ADMIN_BATCHER_RESTART] = "restart op-batcher",
+        [ADMIN_BATCHER_FLUSH] = "flush op-batcher",
+        [ADMIN_BATCHER_TAKE] = "run op-batcher here",
     };
     bool known = a->verb < sizeof names / sizeof names[0] && names[a->verb] != NULL;
     const char *params = a->id;

@@ -577,7 +577,8 @@ int options_check(struct options *opts, const struct given *given, char *err, si
         check_rpc(&c) != 0 || check_relay(&c) != 0 || check_command(&c) != 0 ||
         options_check_replica(opts, given, err, err_size) != 0 || check_shadow(&c) != 0 ||
         options_read_l1(opts, given, err, err_size) != 0 || check_rpc_exposure(&c) != 0 ||
-        options_check_node_exposure(opts, given, err, err_size) != 0)
+        options_check_node_exposure(opts, given, err, err_size) != 0 ||
+        options_read_batcher(opts, given, err, err_size) != 0)
         return OC_ESYNTAX;
     find_l1_proxy(&c);
     options_read_safe_lag(opts, given);

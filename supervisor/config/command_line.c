@@ -342,7 +342,8 @@ const char *options_error_cause(const struct options_report *report)
 void options_free(struct options *opts)
 {
     free(opts->command_words);
-    opts->command_words = NULL;
+    free(opts->batcher_words);
+    opts->command_words = opts->batcher_words = NULL;
 }
 
 void options_report_free(struct options_report *report)

@@ -139,6 +139,13 @@ const struct flag flag_table[] = {
      "Maximum backoff before a crashed op-node is restarted.", FIELD_THAT(RELOADS, node_restart_delay_max_ms)},
     {"node.user", FLAG_STRING, GROUP_MANAGED, NEED_NO, "USER", "",
      "User that runs the managed op-node. Requires root or the packaged systemd service.", FIELD(node_user)},
+    /* ---- managed op-batcher ---- */
+    {"batcher.command", FLAG_STRING, GROUP_BATCHER, NEED_NO, "COMMAND", "",
+     "Command line of op-batcher, without its rollup and L2 URLs. The cluster runs it on one of the members that have "
+     "this setting. Quotes work as in a shell.", TEXT_THAT(SECRET)},
+    {"batcher.user", FLAG_STRING, GROUP_BATCHER, NEED_NO, "USER", "",
+     "User that runs the managed op-batcher instead of op-conductor-batcher. Requires root or the packaged systemd "
+     "service.", FIELD(batcher_user)},
     /* ---- health ---- */
     {"failover.min-deadline", FLAG_DURATION, GROUP_HEALTH, NEED_NO, "DURATION", "0s",
      "Minimum time without a block before a leader is replaced. The deadline is always at least two block times plus "
@@ -337,6 +344,7 @@ const char *flag_group_title(enum flag_group group)
         [GROUP_RAFT] = "RAFT",
         [GROUP_NODE] = "OP-NODE AND EXECUTION CLIENT",
         [GROUP_MANAGED] = "MANAGED OP-NODE",
+        [GROUP_BATCHER] = "MANAGED OP-BATCHER",
         [GROUP_HEALTH] = "HEALTH CHECKS",
         [GROUP_RPC] = "RPC",
         [GROUP_FLASHBLOCKS] = "FLASHBLOCKS",

@@ -29,6 +29,7 @@ enum flag_group {
     GROUP_RAFT,
     GROUP_NODE,
     GROUP_MANAGED,
+    GROUP_BATCHER,
     GROUP_HEALTH,
     GROUP_RPC,
     GROUP_FLASHBLOCKS,

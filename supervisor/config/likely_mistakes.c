@@ -187,17 +187,19 @@ static bool has_any_prefix(const char *entry, const char *const *prefixes)
 static const char *find_mistake_in_variable(const struct options *opts, const char *entry)
 {
     static const char *const of_node[] = {"OP_NODE_", "KONA_NODE_", "BASE_NODE_", NULL};
+    static const char *const of_batcher[] = {"OP_BATCHER_", NULL};
     static const char *const of_connections[] = {
         "SSL_CERT_FILE=", "SSL_CERT_DIR=", "HTTP_PROXY=", "HTTPS_PROXY=", NULL};
     const char *equals = strchr(entry, '=');
     const bool is_of_node = opts->node_argv != NULL && has_any_prefix(entry, of_node);
+    const bool is_of_program = is_of_node || (opts->batcher_argv != NULL && has_any_prefix(entry, of_batcher));
     if (equals == NULL)
         return NULL;
     if (env_is_misspelt(entry))
         return "sets nothing: write the name in upper case, beginning with " ENV_PREFIX "_";
-    if (is_of_node && strcspn(entry, "abcdefghijklmnopqrstuvwxyz") < (size_t)(equals - entry))
+    if (is_of_program && strcspn(entry, "abcdefghijklmnopqrstuvwxyz") < (size_t)(equals - entry))
         return "sets nothing: write the name in upper case";
-    if (is_of_node)
+    if (is_of_program)
         return typing_find_mistake(TYPED_TEXT, equals + 1);
     return has_any_prefix(entry, of_connections) ? typing_find_mistake(TYPED_WORD, equals + 1) : NULL;
 }
@@ -265,6 +267,8 @@ void options_find_likely_mistakes(struct options *opts, const struct given *give
     /* Those that fail --check come first, so that a full list cannot hide them. */
     for (char *const *word = opts->command_words; word != NULL && *word != NULL; word++)
         record(opts, MISTAKE_FAILS_CHECK, "node.command", find_rejected_word(*word));
+    for (char *const *word = opts->batcher_words; word != NULL && *word != NULL; word++)
+        record(opts, MISTAKE_FAILS_CHECK, "batcher.command", find_rejected_word(*word));
     for (unsigned i = 0; i < flag_count; i++)
         if (given->text[i] != NULL)
             record(opts, MISTAKE_FAILS_CHECK, flag_table[i].name, find_rejected_value(&flag_table[i], given->text[i]));
@@ -272,6 +276,7 @@ void options_find_likely_mistakes(struct options *opts, const struct given *give
         if (given->text[i] != NULL)
             record(opts, MISTAKE_IN_VALUE, flag_table[i].name, find_mistake_in_value(&flag_table[i], given->text[i]));
     record(opts, MISTAKE_IN_VALUE, "node.command", find_mistake_in_command(opts->node_argv));
+    record(opts, MISTAKE_IN_VALUE, "batcher.command", find_mistake_in_command(opts->batcher_argv));
     for (char *const *entry = given->envp; entry != NULL && *entry != NULL; entry++)
         record(opts, MISTAKE_IN_VALUE, *entry, find_mistake_in_variable(opts, *entry));
     record(opts, MISTAKE_IN_VALUE, "SSL_CERT_FILE=", find_mistake_in_pem_file(env_find(given->envp, "SSL_CERT_FILE")));

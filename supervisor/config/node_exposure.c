@@ -16,17 +16,40 @@
 /* The space for one added variable, not counting the values that come from the command. */
 #define ADDED_BYTES (ENV_NAME_SIZE + sizeof(struct url_server))
 
-/* Returns the client whose name the program has, perhaps followed by a version. Any other program counts as a start
- * script, which might drop variables or read its arguments, and yields CLIENT_UNKNOWN. */
-static enum client_kind find_client(const char *program)
+bool command_runs_program(char *const *argv, const char *name)
 {
-    const char *slash = strrchr(program, '/'), *name = slash != NULL ? slash + 1 : program;
-    for (unsigned kind = CLIENT_OP_NODE; kind < CLIENT_KIND_COUNT; kind++) {
-        const size_t len = strlen(client_of(kind)->name);
-        if (strncmp(name, client_of(kind)->name, len) == 0 && name[len + strspn(name + len, "-_.v0123456789")] == '\0')
+    const char *slash = strrchr(argv[0], '/'), *file = slash != NULL ? slash + 1 : argv[0];
+    const size_t len = strlen(name);
+    return strncmp(file, name, len) == 0 && file[len + strspn(file + len, "-_.v0123456789")] == '\0';
+}
+
+/* Returns CLIENT_UNKNOWN for a start script. */
+static enum client_kind find_client(char *const *argv)
+{
+    for (unsigned kind = CLIENT_OP_NODE; kind < CLIENT_KIND_COUNT; kind++)
+        if (command_runs_program(argv, client_of(kind)->name))
             return (enum client_kind)kind;
-    }
     return CLIENT_UNKNOWN;
+}
+
+/* A managed program, with its secret flags. */
+struct program {
+    const char *name;
+    char *const *argv;
+    const struct client_secret *secrets, *secrets_end;
+    enum client_kind kind; /* Selects the variable of each secret. */
+};
+
+static struct program describe_node(const struct options *opts)
+{
+    return (struct program){"op-node", opts->node_argv, client_secrets, client_secrets + CLIENT_SECRET_COUNT,
+                            find_client(opts->node_argv)};
+}
+
+static struct program describe_batcher(const struct options *opts)
+{
+    return (struct program){"op-batcher", opts->batcher_argv, batcher_secrets, batcher_secrets + BATCHER_SECRET_COUNT,
+                            command_runs_program(opts->batcher_argv, "op-batcher") ? CLIENT_OP_NODE : CLIENT_UNKNOWN};
 }
 
 static bool is_name(const char *text, size_t len, const char *name)
@@ -51,9 +74,8 @@ static unsigned match_flag(char *const *words, const struct client_secret *secre
 }
 
 /* Returns whether the command has a secret in this flag, and a variable can take the flag's place. */
-static bool can_move(char *const *argv, const struct client_secret *secret)
+static bool can_move(char *const *argv, enum client_kind kind, const struct client_secret *secret)
 {
-    const enum client_kind kind = find_client(argv[0]);
     unsigned count = 0;
     bool is_secret = secret->form == SECRET_FORM_KEY;
     for (char *const *word = argv + 1; *word != NULL; word++) {
@@ -68,9 +90,9 @@ static bool can_move(char *const *argv, const struct client_secret *secret)
 }
 
 /* Removes the flag from `argv`, and writes its variable to `text`. Returns the end of that string. */
-static char *move_flag(char **argv, const struct client_secret *secret, char *text)
+static char *move_flag(char **argv, enum client_kind kind, const struct client_secret *secret, char *text)
 {
-    char *const first = text + sprintf(text, "%s=", secret->variable[find_client(argv[0])]);
+    char *const first = text + sprintf(text, "%s=", secret->variable[kind]);
     char *end = first, **kept = argv + 1;
     for (char **word = argv + 1; *word != NULL;) {
         const char *value;
@@ -108,22 +130,38 @@ static char **copy_array(char *const *array, size_t spare)
     return copy != NULL ? memcpy(copy, array, count * sizeof *copy) : NULL;
 }
 
-int private_command_make(const struct options *opts, char *const envp[], struct private_command *ret)
+/* Sets *ret_text to the unused part of ret->text. */
+static int move_secrets(const struct program *p, char *const envp[], struct private_command *ret, char **ret_text)
 {
     size_t bytes = ADDED_MAX * ADDED_BYTES;
-    for (char *const *word = opts->node_argv; *word != NULL; word++)
+    for (char *const *word = p->argv; *word != NULL; word++)
         bytes += strlen(*word) + 1;
-    *ret = (struct private_command){copy_array(opts->node_argv, 0), copy_array(envp, ADDED_MAX), malloc(bytes)};
+    *ret = (struct private_command){copy_array(p->argv, 0), copy_array(envp, ADDED_MAX), malloc(bytes)};
     if (ret->argv == NULL || ret->envp == NULL || ret->text == NULL)
         return -ENOMEM;
-    char *text = ret->text;
-    for (const struct client_secret *s = client_secrets; s < client_secrets + CLIENT_SECRET_COUNT; s++) {
-        if (!can_move(ret->argv, s))
+    *ret_text = ret->text;
+    for (const struct client_secret *s = p->secrets; s < p->secrets_end; s++) {
+        if (!can_move(ret->argv, p->kind, s))
             continue;
-        char *const entry = text;
-        text = move_flag(ret->argv, s, text);
+        char *const entry = *ret_text;
+        *ret_text = move_flag(ret->argv, p->kind, s, entry);
         set_variable(ret->envp, entry);
     }
+    return 0;
+}
+
+int private_command_make_batcher(const struct options *opts, char *const envp[], struct private_command *ret)
+{
+    const struct program batcher = describe_batcher(opts);
+    return move_secrets(&batcher, envp, ret, &(char *){NULL});
+}
+
+int private_command_make(const struct options *opts, char *const envp[], struct private_command *ret)
+{
+    const struct program node = describe_node(opts);
+    char *text;
+    if (move_secrets(&node, envp, ret, &text) < 0)
+        return -ENOMEM;
     /* A start script may run any of the clients. */
     const struct url_server rpc = url_find_server(opts->node_rpc);
     const char *host = url_server_is_address(&rpc) && url_host_is_loopback(rpc.host) ? rpc.host : "127.0.0.1";
@@ -186,18 +224,44 @@ static const char *find_variable(const struct client_secret *secret, enum client
 }
 
 /* `argv` is a command line that every local user could read. */
-static int refuse_keys(char *const *argv, char *err, size_t err_size)
+static int refuse_keys(const struct program *p, char *const *argv, char *err, size_t err_size)
 {
-    for (const struct client_secret *s = client_secrets; s < client_secrets + CLIENT_SECRET_COUNT; s++) {
+    for (const struct client_secret *s = p->secrets; s < p->secrets_end; s++) {
         if (s->form != SECRET_FORM_KEY || !has_key(argv, s))
             continue;
         snprintf(err, err_size,
-                 "invalid config: every user of this machine could read op-node's --%s on a command line: remove it "
+                 "invalid config: every user of this machine could read %s's --%s on a command line: remove it "
                  "from the command, and set %s in the environment or in the file of --config",
-                 s->flag, find_variable(s, find_client(argv[0])));
+                 p->name, s->flag, find_variable(s, p->kind));
         return OC_ESYNTAX;
     }
     return 0;
+}
+
+/* A command among the conductor's own arguments is public already, also in those of sudo or a container runtime. */
+static int check_keys(const struct program *p, bool is_argument, char *err, size_t err_size)
+{
+    if (is_argument)
+        return refuse_keys(p, p->argv, err, err_size);
+    struct private_command command;
+    int rc = move_secrets(p, (char *const[]){NULL}, &command, &(char *){NULL});
+    if (rc == 0)
+        rc = refuse_keys(p, command.argv, err, err_size);
+    else
+        snprintf(err, err_size, "out of memory");
+    private_command_free(&command);
+    return rc;
+}
+
+static bool is_given_by_line(const struct given *given, const char *flag_name)
+{
+    return given->by[flag_find(flag_name, strlen(flag_name))] == GIVEN_BY_LINE;
+}
+
+int options_check_batcher_exposure(const struct options *opts, const struct given *given, char *err, size_t err_size)
+{
+    const struct program batcher = describe_batcher(opts);
+    return check_keys(&batcher, is_given_by_line(given, "batcher.command"), err, err_size);
 }
 
 /* Returns whether the loopback address that op-node would get is certain to keep the conductor from reaching it. A
@@ -205,7 +269,7 @@ static int refuse_keys(char *const *argv, char *err, size_t err_size)
  * address. */
 static bool needs_other_address(const struct options *opts, char *const envp[])
 {
-    const enum client_kind kind = find_client(opts->node_argv[0]);
+    const enum client_kind kind = find_client(opts->node_argv);
     return kind != CLIENT_UNKNOWN && !url_is_ipc(opts->node_rpc) &&
            !url_host_is_loopback(url_find_server(opts->node_rpc).host) &&
            options_node_switch_is(opts, envp, "rpc.enable-admin", client_of(kind)->admin_variable, true) &&
@@ -222,15 +286,6 @@ int options_check_node_exposure(const struct options *opts, const struct given *
                  "--node.rpc does not name: use 127.0.0.1 there, or add --rpc.addr to op-node's command");
         return OC_ESYNTAX;
     }
-    /* A command among the conductor's own arguments is public already, also in those of sudo or a container runtime. */
-    if (given->command != NULL || given->by[flag_find("node.command", strlen("node.command"))] == GIVEN_BY_LINE)
-        return refuse_keys(opts->node_argv, err, err_size);
-    struct private_command command;
-    int rc = private_command_make(opts, (char *const[]){NULL}, &command);
-    if (rc == 0)
-        rc = refuse_keys(command.argv, err, err_size);
-    else
-        snprintf(err, err_size, "out of memory");
-    private_command_free(&command);
-    return rc;
+    const struct program node = describe_node(opts);
+    return check_keys(&node, given->command != NULL || is_given_by_line(given, "node.command"), err, err_size);
 }

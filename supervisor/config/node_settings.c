@@ -8,17 +8,14 @@
 #include <string.h>
 #include <strings.h>
 
-/* Returns the value that the managed op-node gets from the last occurrence of its flag `flag_name`, or else from its
- * variable `env_name`. Returns NULL if the value is absent or empty, or op-node is unmanaged. `is_switch` marks a
- * boolean flag, which means true without a value and does not consume the next argument. */
-static const char *find_setting(const struct options *opts, char *const envp[], const char *flag_name,
-                                const char *env_name, bool is_switch)
+const char *command_find_setting(char *const *argv, char *const envp[], const char *flag_name, const char *env_name,
+                                 bool is_switch)
 {
-    if (opts->node_argv == NULL)
+    if (argv == NULL)
         return NULL;
     const size_t len = strlen(flag_name);
     const char *text = env_name != NULL ? env_find(envp, env_name) : NULL;
-    for (char *const *arg = opts->node_argv + 1; *arg != NULL; arg++) {
+    for (char *const *arg = argv + 1; *arg != NULL; arg++) {
         if (**arg != '-')
             continue;
         const char *name = *arg + ((*arg)[1] == '-' ? 2 : 1);
@@ -37,13 +34,13 @@ static const char *find_setting(const struct options *opts, char *const envp[], 
 const char *options_find_node_setting(const struct options *opts, char *const envp[], const char *flag_name,
                                       const char *env_name)
 {
-    return find_setting(opts, envp, flag_name, env_name, false);
+    return command_find_setting(opts->node_argv, envp, flag_name, env_name, false);
 }
 
 bool options_node_switch_is(const struct options *opts, char *const envp[], const char *flag_name, const char *env_name,
                             bool wanted)
 {
-    const char *text = find_setting(opts, envp, flag_name, env_name, true);
+    const char *text = command_find_setting(opts->node_argv, envp, flag_name, env_name, true);
     bool value;
     return text != NULL && go_parse_bool(text, &value) == 0 && value == wanted;
 }

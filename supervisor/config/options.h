@@ -113,6 +113,14 @@ struct options {
     uint64_t node_restart_delay_max_ms;
     char node_user[OPTIONS_USER_SIZE]; /* The user that runs op-node (--node.user), or "" if not set. */
 
+    /* ---- the managed op-batcher ---- */
+    char *const *batcher_argv; /* Its command, or NULL if this node is no candidate. */
+    char **batcher_words;      /* The value of --batcher.command, split into words; owned. */
+    char batcher_user[OPTIONS_USER_SIZE];
+    uint32_t batcher_port;     /* The port of its admin API, on 127.0.0.1. */
+    bool has_batcher_duration; /* Whether the operator has set its --max-channel-duration. */
+    uint64_t batcher_duration;
+
     /* ---- RPC and metrics ---- */
     char rpc_host[OPTIONS_HOST_SIZE];
     uint32_t rpc_port; /* If 0, the system picks a port. */

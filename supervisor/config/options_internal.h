@@ -74,6 +74,20 @@ const char *options_find_bad_argument(char *const *argv);
  * (node_exposure.h). Returns 0, or a negative code with the reason in `err`. */
 int options_check_node_exposure(const struct options *opts, const struct given *given, char *err, size_t err_size);
 
+/* Reads --batcher.command. Call this after options_read_l1(). Returns 0, or OC_ESYNTAX with the reason in `err`. */
+int options_read_batcher(struct options *opts, const struct given *given, char *err, size_t err_size);
+/* Rejects a key that would be on a command line. Returns 0, or a negative code with the reason in `err`. */
+int options_check_batcher_exposure(const struct options *opts, const struct given *given, char *err, size_t err_size);
+
+/* Returns the value that a managed program gets from the last occurrence of its flag `flag_name`, or else from its
+ * variable `env_name`. Returns NULL if the value is absent or empty, or `argv` is NULL. `is_switch` marks a boolean
+ * flag, which means true without a value and does not consume the next argument. */
+const char *command_find_setting(char *const *argv, char *const envp[], const char *flag_name, const char *env_name,
+                                 bool is_switch);
+/* Returns whether the command's program has this name, perhaps followed by a version. Any other program counts as a
+ * start script, which might drop variables or read its arguments. */
+bool command_runs_program(char *const *argv, const char *name);
+
 /* Splits a command line into words like a POSIX shell: quotes and backslashes work, but nothing is expanded, and a
  * newline counts as a blank. *ret_argv is NULL-terminated, and the caller frees it with one free(). Returns 0,
  * OC_ESYNTAX (an open quote or a trailing backslash) or -ENOMEM. */

@@ -94,6 +94,8 @@ static void show_without_field(const struct options *o, unsigned index, char *re
         show_text(flag, o->l1_rpc, ret);
     else if (strcmp(name, "node.command") == 0)
         show_text(flag, o->node_argv != NULL ? o->node_argv[0] : "", ret);
+    else if (strcmp(name, "batcher.command") == 0)
+        show_text(flag, o->batcher_argv != NULL ? o->batcher_argv[0] : "", ret);
     else if (o->given[index] != NULL)
         show_text(flag, o->given[index], ret);
 }

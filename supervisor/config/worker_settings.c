@@ -82,6 +82,8 @@ void worker_settings_for_healthd(const struct options *opts, uint32_t incarnatio
     }
     pack_string(ret->engine_rpc, sizeof ret->engine_rpc, opts->engine_rpc);
     memcpy(ret->engine_secret, opts->engine_secret, sizeof ret->engine_secret);
+    if (opts->batcher_argv != NULL)
+        snprintf(ret->batcher_rpc, sizeof ret->batcher_rpc, "http://127.0.0.1:%u", opts->batcher_port);
     ret->node_kind = opts->node_kind;
     ret->interval_ms = opts->raft_witness ? WITNESS_INTERVAL_MS : opts->health_interval_ms;
     ret->unsafe_interval_ms = opts->unsafe_interval_ms;

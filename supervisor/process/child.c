@@ -114,7 +114,7 @@ static bool read_guardian(struct child *c)
     const bool was_waiting = c->report.is_waiting;
     const bool is_open = guardian_read(c->status_fd, &c->report);
     if (c->report.is_waiting && !was_waiting)
-        LOG_WARN("Waiting until the op-node of this conductor's previous run has stopped");
+        LOG_WARN("Waiting until the op-node of this conductor's previous run has stopped", LOG_S("process", c->name));
     c->last_pid = c->report.pid;
     c->failure = c->report.failure;
     return is_open;

@@ -2,6 +2,7 @@
 #include "supervisor/process/child_environment.h"
 
 #include "shared/base/err.h"
+#include "shared/base/invariant.h"
 #include "shared/clients/client_kinds.h"
 #include "supervisor/config/env.h"
 
@@ -13,6 +14,8 @@
 #define ADDED_MAX ((size_t)ADDED_PER_CLIENT * CLIENT_KIND_COUNT)
 /* The space for the variables that are added for one kind of client, not counting the conductor's URL. */
 #define ADDED_BYTES 256
+#define CONDUCTORS_VARIABLES                                                                                           \
+    "NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES", "OP_CONDUCTOR_*"
 
 /* Returns whether the name of the entry "NAME=VALUE" is in `keys`. A key that ends with '*' matches as a prefix. */
 static bool key_is_in(const char *entry, const char *const *keys)
@@ -93,12 +96,9 @@ static char *add_entry(char **env, char *text, const char *key, const char *valu
 /* Each supported consensus client has its own names for the variables that make it start stopped and use the conductor.
  * The variables of all clients are set, because the kind of client is detected only once it runs. A client that had
  * started without its variables could by then be sequencing without the conductor. */
-char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log)
+char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log, bool has_batcher)
 {
-    static const char *const unwanted[] = {
-        "NOTIFY_SOCKET", "WATCHDOG_USEC",  "WATCHDOG_PID",   "LISTEN_FDS",
-        "LISTEN_PID",    "LISTEN_FDNAMES", "OP_CONDUCTOR_*", NULL,
-    };
+    const char *const unwanted[] = {CONDUCTORS_VARIABLES, has_batcher ? "OP_BATCHER_*" : NULL, NULL};
     char *text;
     const size_t url_bytes = rpc_url != NULL ? strlen(rpc_url) : 0;
     char **env = pick_entries(envp, unwanted, false, CLIENT_KIND_COUNT * (url_bytes + ADDED_BYTES), &text);
@@ -108,6 +108,31 @@ char **child_environment_build_node(char *const envp[], const char *rpc_url, boo
         text = add_entry(env, text, client->enabled_variable, rpc_url != NULL ? "true" : NULL, false);
         text = add_entry(env, text, client->conductor_variable, rpc_url, false);
         text = add_entry(env, text, client->log_format_variable, json_log ? "json" : NULL, false);
+    }
+    return env;
+}
+
+char **child_environment_build_batcher(char *const envp[], const struct default_variable *defaults, size_t count,
+                                       char *entry)
+{
+    const char *const unwanted[] = {CONDUCTORS_VARIABLES,
+                                    "OP_NODE_*",
+                                    "KONA_*",
+                                    "BASE_NODE_*",
+                                    entry != NULL ? "OP_BATCHER_MAX_CHANNEL_DURATION" : NULL,
+                                    NULL};
+    char *text;
+    size_t bytes = 0;
+    INVARIANT(count < ADDED_MAX, "the added variables fit", LOG_U("count", count));
+    for (const struct default_variable *d = defaults; d < defaults + count; d++)
+        bytes += d->value != NULL ? strlen(d->name) + strlen(d->value) + 2 : 0;
+    char **env = pick_entries(envp, unwanted, false, bytes, &text);
+    if (env == NULL)
+        return NULL;
+    env[count_entries(env)] = entry;
+    for (const struct default_variable *d = defaults; d < defaults + count; d++) {
+        const char *given = env_find(env, d->name);
+        text = add_entry(env, text, d->name, d->value, given == NULL || *given == '\0');
     }
     return env;
 }

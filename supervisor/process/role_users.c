@@ -2,6 +2,7 @@
 
 #include "shared/base/log.h"
 #include "shared/base/manual.h"
+#include "supervisor/config/flags_and_defaults.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +21,7 @@
 #define RPCD_USER "op-conductor-rpcd"
 #define RELAY_USER "op-conductor-relay"
 #define HOOK_USER "op-conductor-hook"
+#define BATCHER_USER "op-conductor-batcher"
 #define OP_NODE_USER "op-conductor-node"
 
 /* Returns whether the supervisor can run children as other users. That also requires CAP_KILL, or the supervisor could
@@ -123,6 +125,22 @@ int role_users_find_hook(struct role_user *ret, char *error, size_t error_size)
     if (!may_change_users() || find(HOOK_USER, ret) || find("nobody", ret))
         return 0;
     snprintf(error, error_size, "--hook.leader-change needs a user of its own: create the user " HOOK_USER);
+    return -ENOENT;
+}
+
+int role_users_find_batcher(const struct options *opts, struct role_user *ret, char *error, size_t error_size)
+{
+    ret->is_dedicated = false;
+    if (opts->batcher_user[0] != '\0') {
+        if (find(opts->batcher_user, ret))
+            return 0;
+        snprintf(error, error_size, "--batcher.user: there is no user \"%s\" in /etc/passwd",
+                 FLAG_SHOWN("batcher.user", opts->batcher_user));
+        return -ENOENT;
+    }
+    if (opts->batcher_argv == NULL || !may_change_users() || find(BATCHER_USER, ret) || find("nobody", ret))
+        return 0;
+    snprintf(error, error_size, "--batcher.command needs a user of its own: create the user " BATCHER_USER);
     return -ENOENT;
 }
 

@@ -25,6 +25,9 @@ void role_users_find(const struct options *opts, struct role_users *ret);
  * supervisor's user. Returns 0, or -ENOENT with a message in `error`. */
 int role_users_find_hook(struct role_user *ret, char *error, size_t error_size);
 
+/* Chooses the user of the managed op-batcher in the same way, unless --batcher.user names one. */
+int role_users_find_batcher(const struct options *opts, struct role_user *ret, char *error, size_t error_size);
+
 /* Returns whether `name` is one of the users that the op-conductor package creates and that op-node may run as. */
 bool role_users_is_for_op_node(const char *name);
 

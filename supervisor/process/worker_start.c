@@ -87,6 +87,8 @@ int workers_init(struct workers *w, const struct options *opts, const struct rol
     if (rc < 0)
         return rc;
     rc = make_token(w->node_token);
+    if (rc == 0)
+        rc = make_token(w->batcher_token);
     if (rc < 0) {
         snprintf(error, error_size, "cannot make a token for op-node: %s", err_text(rc));
         return rc;
@@ -153,6 +155,7 @@ int workers_make_config(const struct workers *w, const struct options *opts, con
     default:
         worker_settings_for_rpcd(opts, incarnation, &config.rpcd);
         memcpy(config.rpcd.node_token, w->node_token, sizeof w->node_token);
+        memcpy(config.rpcd.batcher_token, w->batcher_token, sizeof w->batcher_token);
         config.rpcd.tls = *rpc_tls;
         bytes = sizeof config.rpcd;
         break;

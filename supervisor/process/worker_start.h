@@ -26,7 +26,8 @@ struct workers {
     int empty_dir_fd;   /* An empty working directory for all workers but consensus, or 0 if none could be made. */
     char path[PATH_MAX + 64];
     char *argv[2];
-    char node_token[RPC_TOKEN_SIZE]; /* The random token with which the managed op-node calls rpcd. */
+    char node_token[RPC_TOKEN_SIZE];    /* The random token with which the managed op-node calls rpcd. */
+    char batcher_token[RPC_TOKEN_SIZE]; /* The same for the managed op-batcher. */
     /* With --consensus.port=0, the port that the system picked for an earlier consensus process, which its successors
      * reuse. It is 0 until a consensus process has exited. */
     uint32_t consensus_port;

@@ -66,7 +66,9 @@ MAY_INCLUDE = {
         "conductor/decide": "conductor/fence conductor/observe",
         "conductor/sequencer": "conductor/decide conductor/observe",
         "conductor/incident": "",
-        "conductor": "conductor/decide conductor/fence conductor/incident conductor/observe conductor/sequencer config",
+        "conductor/batcher": "conductor/observe",
+        "conductor": "conductor/batcher conductor/decide conductor/fence conductor/incident conductor/observe "
+                     "conductor/sequencer config",
     },
     "consensus": {
         "entries": "",
@@ -123,7 +125,7 @@ MAY_INCLUDE = {
     },
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
-PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident)/|consensus/rules/|rpcd/commit/")
+PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident|batcher)/|consensus/rules/|rpcd/commit/")
 EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
 # Their time limits stand in shared/base/time_limits.h.
 DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|silent_supervisor|core/leader_view|"

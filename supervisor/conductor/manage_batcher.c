@@ -1,0 +1,131 @@
+/* Connects the rules of batcher/ to the conductor's inputs and outputs. Nothing here changes the facts, so no fault of
+ * op-batcher can move sequencing. */
+#include "supervisor/conductor/conductor_internal.h"
+
+#include "shared/base/log.h"
+#include "supervisor/conductor/batcher/chain_view.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static void note_assignment(struct conductor *c, uint64_t run_before, bool is_own_decision)
+{
+    const struct batcher_assignment *a = &c->batcher.assignment.known;
+    if (a->run == run_before)
+        return;
+    const char *why = batcher_reason_text(a->reason);
+    if (a->holder[0] != '\0')
+        LOG_ALWAYS(LOG_INFO, "op-batcher is assigned", LOG_S("holder", a->holder), LOG_S("reason", why));
+    else
+        LOG_ALWAYS(LOG_INFO, "op-batcher has no holder", LOG_S("reason", why));
+    if (!is_own_decision)
+        return;
+    char subject[SERVER_ID_SIZE] = "run no op-batcher";
+    if (a->holder[0] != '\0')
+        snprintf(subject, sizeof subject, "run op-batcher on %.100s", a->holder);
+    struct event_record r = event_record_make(RECORDED_DECISION, subject, why);
+    r.head = c->facts.cluster.last.head;
+    events_put(c, &r);
+}
+
+static void run_holder(struct conductor *c)
+{
+    struct holder *h = &c->batcher.holder;
+    const struct holder_step step = holder_advance(h, &c->facts, &c->batcher.assignment.known);
+    if (step.action == HOLDER_START)
+        c->io.batcher_start(c->io.ctx, h->report.channel_duration);
+    else if (step.action == HOLDER_STOP)
+        c->io.batcher_stop(c->io.ctx, step.why);
+    else if (step.action == HOLDER_FLUSH)
+        (void)conductor_send(c, ROLE_HEALTHD, MSG_BATCHER_FLUSH, 0, &(struct msg_empty){0}, -1);
+}
+
+/* Every sequencer applies the holder's limits, so that they are still in force after a failover. */
+static void send_duties(struct conductor *c)
+{
+    struct batcher_watch *b = &c->batcher;
+    const struct page_server *holder = cluster_find_member(&c->facts.cluster, b->assignment.known.holder);
+    struct msg_batcher_duties duties = {.watches_account = b->assignment.known.reason != ASSIGNED_NEVER ||
+                                                           b->unmanaged.report.state != UNMANAGED_NONE};
+    if (holder != NULL && batcher_is_running(&holder->report.batcher))
+        duties.throttle = holder->report.batcher.process.throttle;
+    /* A new healthd has no duties and no reading. */
+    if (!c->facts.healthd_up)
+        b->duties = (struct msg_batcher_duties){0};
+    else if (memcmp(&duties, &b->duties, sizeof duties) != 0 &&
+             conductor_send(c, ROLE_HEALTHD, MSG_BATCHER_DUTIES, 0, &duties, -1) == 0)
+        b->duties = duties;
+    if (b->duties.watches_account == 0)
+        b->account = (struct batcher_account){0};
+}
+
+/* The lost machines may return with op-batcher, its key and blocks that the forced cluster has replaced. The first
+ * branch on L1 wins. */
+static void flush_forced_cluster(struct conductor *c)
+{
+    const struct facts *f = &c->facts;
+    if (!f->cluster.view_valid)
+        return;
+    if (c->batcher.was_forced && f->cluster.view.is_forced == 0)
+        assignment_flush(&c->batcher.assignment, f);
+    c->batcher.was_forced = f->cluster.view.is_forced != 0;
+}
+
+void batcher_on_time(struct conductor *c)
+{
+    struct batcher_watch *b = &c->batcher;
+    const struct facts *f = &c->facts;
+    const uint64_t safe_number = chain_view_safe_number(f);
+    if (safe_number > b->safe_number && b->safe_number != 0)
+        b->posted_s = f->wall_ms / 1000;
+    b->safe_number = max_u64(b->safe_number, safe_number);
+    uint64_t run = b->assignment.known.run;
+    assignment_observe(&b->assignment, f);
+    note_assignment(c, run, false);
+    unmanaged_observe(&b->unmanaged, f, b->assignment.known.holder[0] != '\0');
+    run = b->assignment.known.run;
+    assignment_review(&b->assignment, f, (enum unmanaged_state)b->unmanaged.report.state);
+    note_assignment(c, run, true);
+    flush_forced_cluster(c);
+    run_holder(c);
+    send_duties(c);
+}
+
+void batcher_on_message(struct conductor *c, const struct chan_msg *msg)
+{
+    struct batcher_watch *b = &c->batcher;
+    if (msg->type == MSG_BATCHER_ACCOUNT) {
+        memcpy(&b->account, msg->body, sizeof b->account);
+        if (b->account.funds >= FUNDS_COUNT)
+            b->account.funds = FUNDS_UNKNOWN;
+    } else if (msg->type == MSG_BATCHER_REFUSED) {
+        const uint64_t refusal = ((const struct msg_batcher_refused *)msg->body)->refusal;
+        b->refusal = refusal < BATCHER_REFUSAL_COUNT ? (enum batcher_refusal)refusal : BATCHER_REFUSED_NOTHING;
+        b->refused_ns = c->facts.now_ns;
+    } else if (((const struct msg_batcher_calls *)msg->body)->is_managed != 0) {
+        holder_on_calls(&b->holder, &c->facts, msg->body);
+    } else {
+        unmanaged_on_calls(&b->unmanaged, &c->facts, msg->body);
+    }
+}
+
+int batcher_on_request(struct conductor *c, const struct msg_admin *request, char ret_text[TEXT_SIZE])
+{
+    const uint64_t run = c->batcher.assignment.known.run;
+    const int rc = assignment_on_request(&c->batcher.assignment, &c->facts, request, ret_text);
+    note_assignment(c, run, true);
+    return rc;
+}
+
+struct batcher_report batcher_make_report(const struct conductor *c)
+{
+    const struct batcher_watch *b = &c->batcher;
+    const bool has_refused = !condition_has_lasted(b->refused_ns, LIMIT_BATCHER_REFUSAL_MS, c->facts.now_ns);
+    return (struct batcher_report){.fitness = holder_find_fitness(&c->facts),
+                                   .refusal = has_refused ? b->refusal : BATCHER_REFUSED_NOTHING,
+                                   .assignment = b->assignment.known,
+                                   .process = b->holder.report,
+                                   .unmanaged = b->unmanaged.report,
+                                   .account = b->account,
+                                   .posted_s = b->posted_s};
+}
