@@ -15,6 +15,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 #define EN_DASH "\xe2\x80\x93"
@@ -262,6 +263,14 @@ void options_check_pem_files_again(struct options *opts)
         log_mistake(&opts->mistakes.items[i]);
 }
 
+/* The conductor starts without op-batcher's program, but the operator must not count on this candidate. */
+static const char *find_missing_program(char *const *argv)
+{
+    const bool is_missing =
+        argv != NULL && argv[0] != NULL && strchr(argv[0], '/') != NULL && access(argv[0], X_OK) != 0;
+    return is_missing ? "names a program that is missing or not executable" : NULL;
+}
+
 void options_find_likely_mistakes(struct options *opts, const struct given *given)
 {
     /* Those that fail --check come first, so that a full list cannot hide them. */
@@ -277,6 +286,7 @@ void options_find_likely_mistakes(struct options *opts, const struct given *give
             record(opts, MISTAKE_IN_VALUE, flag_table[i].name, find_mistake_in_value(&flag_table[i], given->text[i]));
     record(opts, MISTAKE_IN_VALUE, "node.command", find_mistake_in_command(opts->node_argv));
     record(opts, MISTAKE_IN_VALUE, "batcher.command", find_mistake_in_command(opts->batcher_argv));
+    record(opts, MISTAKE_IN_VALUE, "batcher.command", find_missing_program(opts->batcher_argv));
     for (char *const *entry = given->envp; entry != NULL && *entry != NULL; entry++)
         record(opts, MISTAKE_IN_VALUE, *entry, find_mistake_in_variable(opts, *entry));
     record(opts, MISTAKE_IN_VALUE, "SSL_CERT_FILE=", find_mistake_in_pem_file(env_find(given->envp, "SSL_CERT_FILE")));

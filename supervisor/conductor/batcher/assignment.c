@@ -178,6 +178,11 @@ static void review_holder(struct assignment_state *a, const struct facts *f)
         a->known.serial = next_serial(a, f);
         a->known.failed_moves = 0;
     }
+    /* The exceptions for a start by hand end with the quorum's return. */
+    if (a->known.reason == ASSIGNED_BY_HAND) {
+        a->known.serial = next_serial(a, f);
+        a->known.reason = ASSIGNED_BY_OPERATOR;
+    }
     if (!condition_has_lasted(a->trouble_ns, trouble.grace_ms, f->now_ns))
         return;
     const struct page_server *next = choose(a, f, trouble.needed, a->known.failed_moves == 0);

@@ -16,6 +16,11 @@
 
 /* ---- the source ---- */
 
+static uint64_t own_safe_number(const struct facts *f)
+{
+    return max_u64(f->node.health.safe_head.number, f->node.health.local_safe_head.number);
+}
+
 static uint64_t own_window(const struct facts *f)
 {
     return rollup_rules_get_number(&f->node.health.outlook.rules, ROLLUP_WINDOW_SIZE);
@@ -37,8 +42,8 @@ static enum batcher_fitness assess_source(const struct facts *f, bool is_by_hand
         return FITNESS_NO_SOURCE;
     /* After each reset, op-node moves its safe head back, and derives those blocks again. If it is still below the safe
      * mark when it has read all of L1, an L1 reorg has dropped batches, which op-batcher must then post again. */
-    const bool derives_again = max_u64(h->safe_head.number, h->local_safe_head.number) < f->cluster.view.marks.safe &&
-                               chain_view_reads_old_l1(h->derived_l1, h->outlook.l1_number);
+    const bool derives_again =
+        own_safe_number(f) < f->cluster.view.marks.safe && chain_view_reads_old_l1(h->derived_l1, h->outlook.l1_number);
     const bool lacks_blocks = facts_measure_lag(f) > chain_view_blocks_in(f, LIMIT_BATCHER_BEHIND_MS);
     return derives_again || lacks_blocks ? FITNESS_SOURCE_BEHIND : FITNESS_FULL;
 }
@@ -69,7 +74,7 @@ static const char *find_bar(const struct facts *f, const struct batcher_assignme
     /* Neither a removed member nor one that force-new-cluster has dropped hears of another assignment. */
     if (!is_by_hand && (view->non_member_reason != 0 || (view->server_count > 0 && cluster_own_bit(&f->cluster) == 0)))
         return "this node is no member any more";
-    if (!is_by_hand && !chain_view_has_leader(f) && view->other_cluster.height > view->head.number + 1)
+    if (!chain_view_has_leader(f) && view->other_cluster.height > view->head.number + 1)
         return "another cluster has continued the chain";
     return NULL;
 }
@@ -115,8 +120,7 @@ static void track_progress(struct holder *h, const struct facts *f, enum batcher
     const struct msg_health *health = &f->node.health;
     const bool is_served = h->phase == PHASE_CALLING && source == FITNESS_FULL;
     const uint64_t head = min_u64(health->unsafe_head.number, f->cluster.last.head.number);
-    const uint64_t done =
-        max_u64(h->report.loaded_number, max_u64(health->safe_head.number, health->local_safe_head.number));
+    const uint64_t done = max_u64(h->report.loaded_number, own_safe_number(f));
     condition_track(&h->silent_ns, (h->phase == PHASE_SPAWNED || h->phase == PHASE_CALLING) && f->rpcd.is_up,
                     f->now_ns);
     condition_track(&h->idle_ns, is_served && head > done, f->now_ns);
@@ -172,15 +176,17 @@ static struct holder_step stop(struct holder *h, const char *why)
     return (struct holder_step){HOLDER_STOP, why};
 }
 
-/* A flush closes only the blocks that op-batcher has loaded. */
+/* A flush closes only the blocks that op-batcher has loaded. The assignment keeps an old target, which must not look
+ * unmet while consensus restarts. */
 static struct holder_step flush_if_due(struct holder *h, const struct facts *f, const struct batcher_assignment *a)
 {
+    const uint64_t target = min_u64(a->flush_number, f->cluster.last.head.number);
+    const bool is_wanted = max_u64(chain_view_safe_number(f), own_safe_number(f)) < target;
+    const bool is_possible = h->phase == PHASE_CALLING && f->healthd_up && h->report.loaded_number >= target;
     const bool is_new = h->flush_number != a->flush_number;
     const bool is_repeat_due =
         h->flushes < FLUSHES_MAX && condition_has_lasted(h->flush_ns, l1_blocks_ms(f, FLUSH_L1_BLOCKS), f->now_ns);
-    if (h->phase != PHASE_CALLING || !f->healthd_up ||
-        h->report.loaded_number < min_u64(a->flush_number, f->cluster.last.head.number) || !(is_new || is_repeat_due) ||
-        chain_view_safe_number(f) >= a->flush_number)
+    if (!is_wanted || !is_possible || !(is_new || is_repeat_due))
         return (struct holder_step){.action = HOLDER_WAIT};
     h->flushes = is_new ? 1 : h->flushes + 1;
     h->flush_number = a->flush_number;

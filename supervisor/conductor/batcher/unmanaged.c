@@ -47,7 +47,10 @@ static enum unmanaged_state judge(struct unmanaged_watch *u, const struct facts 
     condition_track(&u->silent_ns, sees_calls && head > r->called_at + behind, f->now_ns);
     condition_track(&u->stuck_ns, sees_calls && r->advanced_at != 0 && head > r->advanced_at + behind, f->now_ns);
     const uint64_t margin = chain_view_blocks_in(f, LIMIT_BATCHER_SETTLE_MS);
-    if (r->called_at == 0 || safe > r->called_at + margin)
+    /* It is forgotten for good, because the safe head seems lower for a moment after a restart of consensus. */
+    if (safe > r->called_at + margin)
+        u->report = (struct unmanaged_batcher){0};
+    if (r->called_at == 0)
         return UNMANAGED_NONE;
     if (condition_has_lasted(u->silent_ns, LIMIT_BATCHER_CONFIRM_MS, f->now_ns))
         return has_holder ? UNMANAGED_NONE : UNMANAGED_SILENT;
