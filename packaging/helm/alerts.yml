@@ -56,6 +56,11 @@ groups:
       - record: job:op_conductor_fork_left_seconds
         expr: min by (job) (op_conductor_rollup_config_left_seconds <= op_conductor_execution_fork_left_seconds or op_conductor_execution_fork_left_seconds)
 
+      # This series exists while a fault of op-batcher keeps blocks from L1. At least half of the members that know of an
+      # op-batcher must say so, because a partitioned member cannot see the holder.
+      - record: job:op_conductor_batcher_fault
+        expr: avg by (job) (sum by (job, instance) (op_conductor_batcher_state{state=~"not_running|not_loading|not_landing|no_funds"}) unless on (job, instance) op_conductor_batcher_state{state="unknown"} == 1) >= 0.5
+
       # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
       # Replace job!="" to restrict this copy of the alert to one cluster.
       - alert: OpConductorClusterDown
@@ -213,7 +218,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorfutureblocks{{ end }}'
 
       - alert: OpConductorSafeHeadStandsStill
-        expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance
+        expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance unless on (job) job:op_conductor_batcher_fault
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -441,12 +446,90 @@ groups:
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorhaltkeepsblocks
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorhaltkeepsblocks{{ end }}'
 
+      # Each move interrupts the fault for a moment, which must not restart the wait.
+      - alert: OpConductorBatcherFails
+        expr: max_over_time(job:op_conductor_batcher_fault[2m])
+        for: 6m
+        labels: {severity: critical}
+        annotations:
+          summary: "op-batcher of {{ $labels.job }} gets no blocks to L1"
+          description: "It does not run, load blocks or land its batches, or it has no funds. `conductorctl batcher` says which. op-node replaces the unsafe blocks when the sequencing window ends."
+          runbook: docs/runbooks.md#opconductorbatcherfails
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherfails
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherfails{{ end }}'
+
+      - alert: OpConductorBatcherStopped
+        expr: max by (job) (op_conductor_batcher_state{state="stopped"}) == 1 and max by (job) (op_conductor_unsafe_blocks) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "An operator has stopped op-batcher of {{ $labels.job }}"
+          description: "op-node replaces the unsafe blocks when the sequencing window ends. Run `conductorctl batcher start` before then."
+          runbook: docs/runbooks.md#opconductorbatcherstopped
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherstopped
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherstopped{{ end }}'
+
+      - alert: OpConductorBatcherFundsLow
+        expr: avg by (job) (op_conductor_batcher_funds_low) >= 0.5 unless max by (job) (op_conductor_batcher_state{state="no_funds"}) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "op-batcher of {{ $labels.job }} is low on funds"
+          description: "`conductorctl batcher` shows its L1 account, and how long the balance lasts."
+          runbook: docs/runbooks.md#opconductorbatcherfundslow
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherfundslow
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherfundslow{{ end }}'
+
+      - alert: OpConductorBatcherDuplicated
+        expr: max by (job) (op_conductor_batcher_duplicated) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Two instances of op-batcher post for {{ $labels.job }}"
+          description: "They compete for the same nonces, which wastes fees and can hold up the safe head. `conductorctl batcher` says where they run."
+          runbook: docs/runbooks.md#opconductorbatcherduplicated
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherduplicated
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherduplicated{{ end }}'
+
+      - alert: OpConductorBatcherRefused
+        expr: max by (job) (op_conductor_batcher_refused) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A conductor of {{ $labels.job }} refuses op-batcher's calls"
+          description: "op-batcher has a wrong token, does not use TLS, or lists a witness. `conductorctl batcher` names the member and the cause."
+          runbook: docs/runbooks.md#opconductorbatcherrefused
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherrefused
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherrefused{{ end }}'
+
+      - alert: OpConductorBatcherLacksSpare
+        expr: max by (job) (op_conductor_batcher_lacks_spare) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Only one member of {{ $labels.job }} can run op-batcher"
+          description: "No block reaches L1 while that machine is down. Give another member --batcher.command and op-batcher's key."
+          runbook: docs/runbooks.md#opconductorbatcherlacksspare
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbatcherlacksspare
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherlacksspare{{ end }}'
+
+      - alert: OpConductorMemberUnpolled
+        expr: op_conductor_unpolled == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No proxy polls {{ $labels.instance }}, although other sequencers are polled"
+          description: "Users' transactions may not reach it when it leads. Add it to the proxy's configuration."
+          runbook: docs/runbooks.md#opconductormemberunpolled
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductormemberunpolled
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductormemberunpolled{{ end }}'
+
       - alert: OpConductorMinerApiFailing
         expr: op_conductor_miner_api_failing == 1
         labels: {severity: warning}
         annotations:
-          summary: "The execution client of {{ $labels.instance }} has ended op-batcher"
-          description: "It has answered miner_setMaxDASize with an error on which op-batcher exits. Make it serve the miner API, and start op-batcher again."
+          summary: "The execution client of {{ $labels.instance }} rejects op-batcher's throttling"
+          description: "It has answered miner_setMaxDASize with an error. An unmanaged op-batcher exits on that, and a managed one cannot throttle this node. Make it serve the miner API."
           runbook: docs/runbooks.md#opconductorminerapifailing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorminerapifailing{{ end }}'
