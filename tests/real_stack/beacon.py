@@ -1,10 +1,11 @@
 """L1's consensus layer. It builds L1's blocks through the Engine API, and gives each node an L1 port of its own.
 
 Replaced blocks can still be read by hash, as on a real L1, and finality is 64 blocks behind. geth --dev with
-debug_setHead gives neither. There are no blobs.
+debug_setHead gives neither. Blobs are kept for good, also those of replaced blocks.
 """
 import base64
 import contextlib
+import hashlib
 import hmac
 import http.server
 import json
@@ -14,6 +15,7 @@ import socket
 import socketserver
 import threading
 import time
+import urllib.parse
 
 from network import REPLICA, SEQUENCERS, SOURCE, block, call, need, port, until
 
@@ -29,6 +31,11 @@ def encode(data):
     return base64.urlsafe_b64encode(data).rstrip(b"=")
 
 
+def versioned_hash(commitment):
+    """As in EIP-4844."""
+    return "0x" + (b"\1" + hashlib.sha256(bytes.fromhex(commitment[2:])).digest()[1:]).hex()
+
+
 class Beacon:
     def __init__(self, period_s, secret, final_depth=FINAL_DEPTH, more_nodes=()):
         self.depths = 0, min(SAFE_DEPTH, final_depth), final_depth
@@ -37,6 +44,7 @@ class Beacon:
         first = need("L1's client", lambda: block("l1", 0, 0))
         self.chain = [(first["hash"], int(first["timestamp"], 16))]
         self.twins = {}  # height -> other blocks on the same parent
+        self.blobs = {}  # by versioned hash
         self.gates = {}  # node -> "open", "closed", "hangs", or a delay in seconds
         self.lock = threading.Lock()
         self.is_stopped = False
@@ -65,13 +73,18 @@ class Beacon:
                            {"headBlockHash": head, "safeBlockHash": safe, "finalizedBlockHash": final}, attributes)
 
     def build(self, stamp, wait_s=0):
+        """Returns a payload, and the versioned hashes of its blobs."""
         job = self.choose({"timestamp": hex(stamp), "prevRandao": "0x" + os.urandom(32).hex(), "withdrawals": [],
                            "suggestedFeeRecipient": ZERO[:42], "parentBeaconBlockRoot": ZERO})["payloadId"]
         time.sleep(wait_s)  # for transactions
-        return self.engine("getPayload", job)["executionPayload"]
+        answer = self.engine("getPayload", job)
+        blobs = list(zip(map(versioned_hash, answer["blobsBundle"]["commitments"]), answer["blobsBundle"]["blobs"]))
+        self.blobs.update(blobs)
+        return answer["executionPayload"], [hash_ for hash_, _ in blobs]
 
-    def append(self, payload):
-        self.engine("newPayload", payload, [], ZERO)
+    def append(self, built):
+        payload, blob_hashes = built
+        self.engine("newPayload", payload, blob_hashes, ZERO)
         self.chain.append((payload["blockHash"], int(payload["timestamp"], 16)))
         self.choose()
 
@@ -127,14 +140,21 @@ class Server(socketserver.ThreadingTCPServer):
 
 
 class Api(http.server.BaseHTTPRequestHandler):
-    """What op-node asks a beacon node when it starts."""
+    """What op-node asks a beacon node when it starts, and for each batch."""
+
+    def find(self):
+        beacon, address = self.server.beacon, urllib.parse.urlsplit(self.path)
+        if address.path.startswith("/eth/v1/beacon/blobs/"):
+            wanted = urllib.parse.parse_qs(address.query).get("versioned_hashes", ())
+            return [beacon.blobs[hash_] for hash_ in wanted if hash_ in beacon.blobs]
+        known = {"version": {"version": "none/0"}, "genesis": {"genesis_time": "0"},
+                 "spec": {"SECONDS_PER_SLOT": str(beacon.period_s)}}
+        return known.get(address.path.rpartition("/")[2], [])
 
     def do_GET(self):
-        known = {"version": {"version": "none/0"}, "genesis": {"genesis_time": "0"},
-                 "spec": {"SECONDS_PER_SLOT": str(self.server.beacon.period_s)}}
         self.send_response(200)
         self.end_headers()
-        self.wfile.write(json.dumps({"data": known.get(self.path.split("/")[-1], [])}).encode())
+        self.wfile.write(json.dumps({"data": self.find()}).encode())
 
     def log_message(self, *_):
         pass
