@@ -45,6 +45,7 @@ class Beacon:
         self.chain = [(first["hash"], int(first["timestamp"], 16))]
         self.twins = {}  # height -> other blocks on the same parent
         self.blobs = {}  # by versioned hash
+        self.is_congested = False  # L1 includes no transaction.
         self.gates = {}  # node -> "open", "closed", "hangs", or a delay in seconds
         self.lock = threading.Lock()
         self.is_stopped = False
@@ -75,7 +76,8 @@ class Beacon:
     def build(self, stamp, wait_s=0):
         """Returns a payload, and the versioned hashes of its blobs."""
         job = self.choose({"timestamp": hex(stamp), "prevRandao": "0x" + os.urandom(32).hex(), "withdrawals": [],
-                           "suggestedFeeRecipient": ZERO[:42], "parentBeaconBlockRoot": ZERO})["payloadId"]
+                           "suggestedFeeRecipient": ZERO[:42], "parentBeaconBlockRoot": ZERO,
+                           "noTxPool": self.is_congested})["payloadId"]
         time.sleep(wait_s)  # for transactions
         answer = self.engine("getPayload", job)
         blobs = list(zip(map(versioned_hash, answer["blobsBundle"]["commitments"]), answer["blobsBundle"]["blobs"]))

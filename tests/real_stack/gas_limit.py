@@ -13,7 +13,7 @@ from watch import longest, pauses
 
 # Without op-batcher and execution peers, only the conductors can supply a block that was not gossiped.
 SETTINGS = {"gas_limit": 60_000_000, "block_time": 2, "batcher": 0, "el_peers": 0, "signer": 1, "full_blocks": 1,
-            "more_replicas": "role_alone", "batcher_flags": "--max-pending-tx=20"}
+            "more_replicas": "role_alone", "da_type": "calldata", "batcher_flags": "--max-pending-tx=20"}
 REPLICA = replica_nodes.NODES["role_alone"]
 CALLDATA_BYTES = 50_000
 # Jovian limits a block's compressed size too. With more random bytes, a block would reach that limit first.

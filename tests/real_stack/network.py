@@ -20,7 +20,7 @@ PORTS = {"l1": 0, "l1_engine": 1, "beacon": 2, "batcher": 3, "proxy": 4, "proxy_
          "builder": 25, "engine": 30, "builder_engine": 35, "el_p2p": 40, "builder_p2p": 45, "node": 50,
          "builder_ws": 55, "node_p2p": 60, "boost_ws": 65, "con": 70, "relay": 75, "raft": 80, "boost": 90,
          "boost_debug": 95, "engine_proxy": 100, "signer": 105, "haproxy": 110, "spare": 120, "moved_go": 125,
-         "own_raft": 130, "con_metrics": 135}
+         "own_raft": 130, "con_metrics": 135, "batcher_signer": 6, "held_batcher": 140}
 NODES_PER_RANGE, RANGE_PORTS = 5, 1000  # PORTS has room for five nodes, so each further five get a range of their own
 CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 SIOCSIFFLAGS, SIOCSIFADDR, IFF_UP = 0x8914, 0x8916, 1

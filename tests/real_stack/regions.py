@@ -9,7 +9,7 @@ from network import SEQUENCERS, block, call, head, metrics, need
 from watch import longest
 
 SETTINGS = {
-    "round_trip_ms": 80, "loss_percent": 0.1, "full_blocks": 3,
+    "round_trip_ms": 80, "loss_percent": 0.1, "full_blocks": 3, "da_type": "calldata",
     "con_flags": "--raft.heartbeat-timeout=500ms",  # docs/planning.md recommends this for 80 ms.
     # op-batcher's throttling would shrink the blocks, because it sets the same limit as limit_blocks().
     "batcher_flags": "--max-pending-tx=20 --throttle.unsafe-da-bytes-lower-threshold=0"}

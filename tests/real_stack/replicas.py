@@ -19,7 +19,8 @@ SETTINGS = {"batcher": 0, "signer": 1, "unsafe_interval": 5, "replica": 1, "repl
             "replica_flags": "--log.level=debug", "more_replicas": "role_alone,role_a,role_b,behind"}
 # Seven execution clients on two cores cannot keep up with more, or with writing the state of every block to disk.
 # op-batcher submits all these blocks at once after the last play.
-FULL_SETTINGS = SETTINGS | {"full_blocks": 100, "gcmode": "full", "batcher_flags": "--max-pending-tx=20"}
+FULL_SETTINGS = SETTINGS | {"full_blocks": 100, "gcmode": "full", "da_type": "calldata",
+                            "batcher_flags": "--max-pending-tx=20"}
 EXTRA_STALL_MAX_S = 4
 SIGNER_FAILOVER_MAX_S = 15
 HALT_S = 70  # op-node does not gossip a block that is more than 60 s old

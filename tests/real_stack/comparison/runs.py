@@ -9,7 +9,8 @@ from settings import Settings
 
 SIDES = ("ours", "go", "go_tuned", "no_failover")
 # op-node is unmanaged, so that a fault affects the same processes for the same time with either conductor.
-STACK = {"replica": 1, "signer": 1, "engine_proxy": 1, "managed": 0, "batcher": 0, "channel": 1, "l1_period": 12,
+STACK = {"da_type": "calldata",  # The published figures were measured with it.
+         "replica": 1, "signer": 1, "engine_proxy": 1, "managed": 0, "batcher": 0, "channel": 1, "l1_period": 12,
          "l1_poll": "4s"}
 DEFAULT_REPLICA = {"replica_sync": "consensus-layer"}
 UNSAFE_INTERVAL_BLOCKS = 5  # as in the example of Optimism's setup guide
