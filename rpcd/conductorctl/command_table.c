@@ -320,7 +320,8 @@ const struct command command_table[] = {
     {"batcher stop", "", 0, 0, COMMAND_CONFIRMS | COMMAND_FOR_LEADER, METHOD_STOP_BATCHER, ctl_batcher_stop,
      .task = TASK_MAINTENANCE, .summary = "stop the managed op-batcher until batcher start",
      .description = "Stops op-batcher, and keeps it stopped on every member. The stop is stored in the Raft log, so it "
-                    "survives restarts. Exits with 1 if the holder is unreachable, and with 4 on timeout.",
+                    "survives restarts. Exits with 1 if the holder is unreachable or op-batcher is unmanaged, and with "
+                    "4 on timeout.",
      .risks = "Blocks that do not reach L1 within the sequencing window are replaced with empty ones.",
      .examples = "conductorctl batcher stop", .manual = "batcher.md"},
     {"batcher start", "", 0, 0, COMMAND_FOR_LEADER, METHOD_START_BATCHER, ctl_batcher_start, .task = TASK_MAINTENANCE,

@@ -66,7 +66,7 @@ static void add_candidates(const struct conductor_status *s, char text[DOCTOR_TE
     SAY("%s", separator[0] == ';' ? ")" : "");
 }
 
-/* Each of the next four functions writes the text of a finding, and returns its fix. */
+/* Each of the next five functions writes the text of a finding, and returns its fix. */
 
 static const char *describe_silence(const struct conductor_status *s, char text[DOCTOR_TEXT_SIZE])
 {
@@ -74,6 +74,26 @@ static const char *describe_silence(const struct conductor_status *s, char text[
     add_last_load(&s->batcher, text);
     return "start op-batcher, on another machine if its own is down. If it runs, read its log, and check that it "
            "reaches the conductors. With --batcher.command, the cluster does this itself: see " MANUAL_DIR "batcher.md";
+}
+
+static const char *describe_lack_of_successor(const struct conductor_status *s, char text[DOCTOR_TEXT_SIZE])
+{
+    if (!s->has_leader) {
+        SAY(", and there is no leader to assign it");
+        return "restore the quorum. If that takes long, run conductorctl batcher "
+               "start --here on a candidate whose clients work";
+    }
+    if (s->leader->is_current && s->leader->batcher.fitness == FITNESS_UNREPORTED) {
+        SAY(", and the leader %s runs a release that cannot assign it", s->leader_id);
+        return "finish the upgrade, or transfer leadership to an upgraded voter";
+    }
+    if (has_fit_candidate(s)) {
+        SAY(", and the leader %s has not moved it", s->leader_id);
+        return "run conductorctl batcher move, and read the leader's log";
+    }
+    SAY(", and no %scandidate is fit", s->batcher.holder[0] != '\0' ? "other " : "");
+    add_candidates(s, text);
+    return "repair or undrain a candidate, or give another member --batcher.command. op-batcher then starts by itself";
 }
 
 static const char *describe_absence(const struct conductor_status *s, char text[DOCTOR_TEXT_SIZE])
@@ -93,27 +113,16 @@ static const char *describe_absence(const struct conductor_status *s, char text[
         SAY(", as far as this node can tell: its holder %s is unreachable", holder->id);
     else if (holder->exists)
         SAY(": its holder %s cannot supply the blocks", holder->id);
-    if (!s->has_leader) {
-        SAY(", and there is no leader to assign it");
-        return "restore the quorum. If that takes long, and op-batcher runs nowhere else, run conductorctl batcher "
-               "start --here on a candidate whose clients work";
-    }
-    if (s->leader->is_current && s->leader->batcher.fitness == FITNESS_UNREPORTED) {
-        SAY(", and the leader %s runs a release that cannot assign it", s->leader_id);
-        return "finish the upgrade, or transfer leadership to an upgraded voter";
-    }
-    if (has_fit_candidate(s)) {
-        SAY(", and the leader %s has not moved it", s->leader_id);
-        return "run conductorctl batcher move, and read the leader's log";
-    }
-    SAY(", and no %scandidate is fit", holder->exists ? "other " : "");
-    add_candidates(s, text);
-    return "repair or undrain a candidate, or give another member --batcher.command. op-batcher then starts by itself";
+    return describe_lack_of_successor(s, text);
 }
 
 static const char *describe_not_loading(const struct conductor_status *s, char text[DOCTOR_TEXT_SIZE])
 {
     const struct status_batcher *b = &s->batcher;
+    if (member_find(s, b->holder)->batcher.fitness == FITNESS_NO_SOURCE) {
+        SAY("op-batcher loads no new blocks: its holder %s cannot supply them", b->holder);
+        return describe_lack_of_successor(s, text);
+    }
     if (b->is_managed)
         SAY("op-batcher runs on %s, but loads no new blocks", b->holder);
     else

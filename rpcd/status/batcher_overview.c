@@ -10,6 +10,8 @@
 #define RESTART_GAP_S 30
 /* The leader replaces a silent holder long before this. */
 #define MOVE_OVERDUE_MS 60000
+/* A holder gives an overdue channel at most this long to land (supervisor/conductor/batcher/holder.c). */
+#define LANDING_S 240
 
 static const struct page_server no_member = {.report_age_ms = UINT64_MAX};
 
@@ -38,14 +40,6 @@ uint64_t batcher_overview_funds_left_s(const struct batcher_account *account)
     if (account->funds == FUNDS_EMPTY)
         return 0;
     return account->funds != FUNDS_UNKNOWN && account->left_s != 0 ? account->left_s : BATCHER_AGE_UNKNOWN;
-}
-
-static bool is_any_member_unheard(const struct page_consensus *c)
-{
-    FOR_EACH_PAGE_SERVER (s, c)
-        if (s->report_age_ms == UINT64_MAX)
-            return true;
-    return false;
 }
 
 static void note_load(struct batcher_overview *o, uint64_t number, uint64_t age_s)
@@ -113,6 +107,17 @@ static enum posting_state judge_absence(const struct page_consensus *c, const st
     return o->unsafe_blocks > 0 ? POSTING_NOT_RUNNING : POSTING_IDLE;
 }
 
+/* Each new holder waits for minutes before it reports that nothing lands. The fault has not ended meanwhile, and its
+ * alert would otherwise begin again with each move. */
+static bool has_moved_in_vain(const struct page_consensus *c, const struct batcher_overview *o,
+                              const struct page_server *holder)
+{
+    if (o->assignment.failed_moves == 0 || o->unsafe_blocks == 0 || o->posted_age_s < LANDING_S)
+        return false;
+    const struct batcher_process *p = &holder->report.batcher.process;
+    return p->loaded_number > o->safe_number && sequencing_window_find(c).used > p->channel_duration;
+}
+
 static enum posting_state judge_managed(const struct page_consensus *c, const struct batcher_overview *o)
 {
     const struct page_server *holder = find_member(c, o->assignment.holder);
@@ -120,7 +125,10 @@ static enum posting_state judge_managed(const struct page_consensus *c, const st
         return judge_absence(c, o);
     switch ((enum batcher_state)holder->report.batcher.process.state) {
     case BATCHER_RUNNING:
-        return POSTING_RUNNING;
+        /* Its holder does not blame op-batcher for the lack of a source, but it loads nothing all the same. */
+        if (holder->report.batcher.fitness == FITNESS_NO_SOURCE && judge_absence(c, o) == POSTING_NOT_RUNNING)
+            return POSTING_NOT_LOADING;
+        return has_moved_in_vain(c, o, holder) ? POSTING_NOT_LANDING : POSTING_RUNNING;
     case BATCHER_STARTING:
         return POSTING_STARTING;
     case BATCHER_NOT_LOADING:
@@ -196,10 +204,9 @@ struct batcher_overview batcher_overview_find(const struct page_consensus *c, co
         .unmanaged = unmanaged->state, .loaded_age_s = BATCHER_AGE_UNKNOWN, .posted_age_s = BATCHER_AGE_UNKNOWN};
     survey_members(c, &o);
     count_unsafe_blocks(c, &o);
-    /* A node that has restarted while the only candidate is down knows that candidate just from the assignment. */
-    const bool awaits_candidate = o.assignment.reason == VACANT_NO_CANDIDATE && is_any_member_unheard(c);
-    const bool has_holder = find_member(c, o.assignment.holder) != &no_member;
-    o.is_managed = has_holder || ((o.candidates > 0 || awaits_candidate) && !is_calling(o.unmanaged));
+    /* After the last candidate has left, the leader keeps this reason until somebody else posts the blocks. */
+    const bool is_wanted = o.candidates > 0 || o.assignment.reason == VACANT_NO_CANDIDATE;
+    o.is_managed = o.assignment.holder[0] != '\0' || (is_wanted && !is_calling(o.unmanaged));
     FOR_EACH_PAGE_SERVER (s, c) {
         const struct batcher_process *p = &s->report.batcher.process;
         if (o.is_managed)

@@ -2,25 +2,6 @@
 
 #include "rpcd/status_reader/phrase.h"
 
-const char *batcher_words_reason(enum batcher_reason reason)
-{
-    static const char *const words[BATCHER_REASON_COUNT] = {
-        [ASSIGNED_NEVER] = "no leader has assigned it yet",
-        [ASSIGNED_FIRST] = "the leader chose it when there was no holder",
-        [ASSIGNED_HOLDER_GONE] = "the former holder became unreachable, was removed or is no candidate any more",
-        [ASSIGNED_HOLDER_LEFT] = "the former holder was drained or shut down",
-        [ASSIGNED_NO_SOURCE] = "the former holder's clients could not supply the blocks",
-        [ASSIGNED_FAILING] = "op-batcher kept failing on the former holder",
-        [ASSIGNED_BY_OPERATOR] = "an operator moved or restarted it",
-        [ASSIGNED_BY_HAND] = "an operator started it there without a leader",
-        [VACANT_STOPPED] = "an operator has stopped it",
-        [VACANT_WITHHELD] = "the halt withholds the blocks",
-        [VACANT_UNMANAGED] = "the cluster waits for the unmanaged op-batcher to stop",
-        [VACANT_NO_CANDIDATE] = "no candidate is fit",
-    };
-    return reason < BATCHER_REASON_COUNT ? words[reason] : "of a reason that this release does not know";
-}
-
 const char *batcher_words_candidate(const struct member_status *m)
 {
     static const char *const of_state[BATCHER_STATE_COUNT] = {
@@ -40,6 +21,8 @@ const char *batcher_words_candidate(const struct member_status *m)
     };
     if (!m->is_current)
         return "unreachable";
+    if (m->batcher.state > BATCHER_WAITING && m->batcher.fitness == FITNESS_NO_SOURCE)
+        return "holds it, but its clients are down or do not follow the chain";
     return m->batcher.state > BATCHER_WAITING ? of_state[m->batcher.state] : of_fitness[m->batcher.fitness];
 }
 

@@ -6,8 +6,6 @@
 
 #define BATCHER_LINE_SIZE 512
 
-/* Says why the holder was chosen, or why there is none, as a clause that can follow "because". */
-const char *batcher_words_reason(enum batcher_reason reason);
 /* Says what a candidate does or could do, such as "runs it" or "ready". */
 const char *batcher_words_candidate(const struct member_status *m);
 /* Appends the state and the place, such as "running on seq-2". */

@@ -359,8 +359,8 @@ tests:
       - {series: 'op_conductor_node_safe_lag_seconds{job="conductors",instance="a"}', values: '0x8 2000x15 0x12'}
       - {series: 'op_conductor_node_safe_interval_seconds{job="conductors",instance="a"}', values: '1200x37'}
     alert_rule_test:
-      - {eval_time: 7m, alertname: OpConductorBatcherFails}
-      - eval_time: 8m
+      - {eval_time: 6m, alertname: OpConductorBatcherFails}
+      - eval_time: 7m
         alertname: OpConductorBatcherFails
         exp_alerts:
           - exp_labels: {severity: critical, job: conductors}
@@ -390,7 +390,7 @@ tests:
       - {series: 'op_conductor_batcher_state{job="conductors",instance="b",state="not_running"}', values: '0 1x1 0x23'}
       - {series: 'op_conductor_batcher_state{job="conductors",instance="c",state="not_running"}', values: '0 1x1 0x23'}
     alert_rule_test:
-      - {eval_time: 7m, alertname: OpConductorBatcherFails}
+      - {eval_time: 6m, alertname: OpConductorBatcherFails}
       - {eval_time: 25m, alertname: OpConductorBatcherFails}
   - name: op-batcher is stopped while all blocks are safe, and then the chain continues
     interval: 1m

@@ -89,6 +89,14 @@ static bool runs_batcher(const struct member_status *m)
     return m->is_current && m->batcher.state >= BATCHER_RUNNING && m->batcher.state <= BATCHER_NOT_LANDING;
 }
 
+static bool has_candidate(const struct conductor_status *s)
+{
+    FOR_EACH_MEMBER (m, s)
+        if (m->batcher.fitness > FITNESS_NO_COMMAND)
+            return true;
+    return false;
+}
+
 /* ---- move, restart and start ---- */
 
 static enum progress judge_start(const struct ctl_request *req, const struct conductor_status *before,
@@ -103,7 +111,7 @@ static enum progress judge_start(const struct ctl_request *req, const struct con
                                         : wanted == NULL || strcmp(holder->id, wanted) == 0;
     /* The order has lifted the stop, but the cluster has another reason to run no op-batcher. */
     const bool is_held_back = now->batcher.reason == VACANT_UNMANAGED || now->batcher.state == POSTING_WITHHELD;
-    if (is_start && !req->is_here && is_held_back)
+    if (is_start && !req->is_here && (is_held_back || !has_candidate(now)))
         return PROGRESS_FAILED;
     if (!is_in_place)
         return PROGRESS_PENDING;
@@ -126,6 +134,8 @@ int ctl_batcher_start(const struct ctl_request *req)
     struct conductor_status *now = wait_for(req, before, judge_start, START_TIMEOUT_S, &progress);
     if (progress == PROGRESS_DONE)
         cluster_print_line(req, "op-batcher runs on %s.", now->batcher.holder);
+    else if (now->has_answered && !has_candidate(now))
+        fprintf(stderr, "conductorctl: op-batcher may run, but no member is known to have --batcher.command\n");
     else if (now->batcher.reason == VACANT_UNMANAGED)
         fprintf(stderr, "conductorctl: the order was accepted, but the managed op-batcher starts only once the "
                         "unmanaged one has stopped\n");
@@ -178,14 +188,18 @@ int ctl_batcher_stop(const struct ctl_request *req)
     struct conductor_status *now = wait_for(req, before, judge_stop, STOP_TIMEOUT_S, &progress);
     if (now->window.unsafe_blocks > 0 && !now->window.has_expired)
         batches_describe_unposted(now, blocks, sizeof blocks);
-    if (progress != PROGRESS_DONE)
+    if (progress != PROGRESS_DONE) {
         explain(now, "the stop is recorded, but has not taken effect");
-    else if (warn_of_unseen_holder(before, now))
+    } else if (warn_of_unseen_holder(before, now)) {
         progress = PROGRESS_FAILED;
-    else
-        cluster_print_line(req, "The managed op-batcher is stopped%s.\n%s%sTo start it: conductorctl batcher start",
-                           now->batcher.unmanaged == UNMANAGED_WORKING ? ", but an unmanaged one still works" : "",
-                           blocks, blocks[0] != '\0' ? ".\n" : "");
+    } else if (!now->batcher.is_managed) {
+        fprintf(stderr, "conductorctl: the stop is recorded, but it does not affect an unmanaged op-batcher: stop that "
+                        "yourself. To end the stop: conductorctl batcher start\n");
+        progress = PROGRESS_FAILED;
+    } else {
+        cluster_print_line(req, "op-batcher is stopped.\n%s%sTo start it: conductorctl batcher start", blocks,
+                           blocks[0] != '\0' ? ".\n" : "");
+    }
     return finish(req, before, now, progress);
 }
 

@@ -29,9 +29,9 @@ static void print_place(FILE *out, const struct conductor_status *s)
     if (holder->is_current && holder->batcher.uptime_s != STATUS_NEVER)
         print_duration(out, ", started ", holder->batcher.uptime_s, " ago");
     fprintf(out, "\n");
-    if (b->is_managed || b->reason == VACANT_UNMANAGED)
+    if (b->reason != ASSIGNED_NEVER && b->reason < BATCHER_REASON_COUNT)
         fprintf(out, LABEL "%s, because %s\n", "holder", holder->exists ? holder->id : "none",
-                batcher_words_reason(b->reason));
+                batcher_reason_text(b->reason));
     const char *label = "candidates";
     FOR_EACH_MEMBER (m, s) {
         if (m->batcher.fitness <= FITNESS_NO_COMMAND)

@@ -175,6 +175,9 @@ static int on_sup(void *ctx, struct chan_msg *msg)
     case MSG_PEER_STATE:
     case MSG_FOLLOWER_COMMIT:
     case MSG_MINER_ANSWER:
+    case MSG_BATCHER_CALLS:
+    case MSG_BATCHER_REFUSED:
+    case MSG_PROXY_POLL:
         return 0;
     case MSG_KILL_NODE:
         f->end_request = msg->request_id;

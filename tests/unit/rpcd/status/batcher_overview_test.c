@@ -128,9 +128,6 @@ static void test_a_cluster_without_op_batcher_is_quiet(void **state)
     make_cluster();
     EXPECT_QUIET(UNKNOWN);
     assert_string_equal(line, "");
-    /* Its only candidate has lost the command. */
-    assign("", VACANT_NO_CANDIDATE);
-    EXPECT_QUIET(UNKNOWN);
 }
 
 static void test_planned_gaps_are_quiet(void **state)
@@ -173,10 +170,15 @@ static void test_a_lost_holder_is_a_fault_unless_it_is_being_replaced(void **sta
     page.leader_id[0] = '\0';
     EXPECT(NOT_RUNNING, "error not_running", "batcher start --here");
 
-    /* a has restarted, and has never heard from the only candidate. */
+    make_managed(600);
+    set_fitness(FITNESS_FULL, FITNESS_NO_SOURCE, FITNESS_NO_COMMAND);
+    EXPECT_QUIET(RUNNING);
+    report_of(A)->fitness = FITNESS_NO_COMMAND;
+    EXPECT(NOT_LOADING, "error not_loading, warning lacks_spare", "its holder b cannot supply them");
+
+    /* The only candidate was removed. */
     make_cluster();
     assign("", VACANT_NO_CANDIDATE);
-    page.servers[B] = (struct page_server){.id = "b", .report_age_ms = UINT64_MAX};
     EXPECT(NOT_RUNNING, "error not_running", "no candidate is fit");
 }
 
@@ -215,6 +217,29 @@ static void test_empty_funds_replace_not_landing(void **state)
     EXPECT(NO_FUNDS, "error funds_empty", "account 0xab00");
     report_of(B)->process.state = BATCHER_FAILING;
     EXPECT(NOT_RUNNING, "error not_running, error funds_empty", "");
+}
+
+static void test_a_move_does_not_end_not_landing(void **state)
+{
+    (void)state;
+    make_managed(1);
+    struct client_outlook *clients = &page.servers[B].report.outlook.clients;
+    cJSON *config = cJSON_Parse("{\"block_time\":2,\"seq_window_size\":3600}");
+    rollup_config_parse(config, &clients->rules);
+    cJSON_Delete(config);
+    clients->derived_origin = (struct block_id){1000, {1}};
+    clients->l1_number = 1030;
+    report_of(B)->process.channel_duration = 10;
+    report_of(B)->posted_s = NOW_S - 300;
+    EXPECT_QUIET(RUNNING);
+    assign("b", ASSIGNED_FAILING);
+    report_of(A)->assignment.failed_moves = 1;
+    EXPECT(NOT_LANDING, "error not_landing", "");
+    report_of(B)->process.channel_duration = 1200;
+    EXPECT_QUIET(RUNNING);
+    report_of(B)->process.channel_duration = 10;
+    report_of(B)->posted_s = NOW_S - 60;
+    EXPECT_QUIET(RUNNING);
 }
 
 static void test_the_longest_observation_tells_the_funds(void **state)
@@ -331,6 +356,7 @@ int main(void)
         cmocka_unit_test(test_failures_are_quoted),
         cmocka_unit_test(test_a_stop_warns_while_blocks_are_not_safe),
         cmocka_unit_test(test_empty_funds_replace_not_landing),
+        cmocka_unit_test(test_a_move_does_not_end_not_landing),
         cmocka_unit_test(test_the_longest_observation_tells_the_funds),
         cmocka_unit_test(test_an_unmanaged_op_batcher_is_watched),
         cmocka_unit_test(test_two_instances),
