@@ -121,7 +121,8 @@ def provoke_errors(d, lead, follower):
             ("conductor_leader", 1), ("conductor_restartWorker",), ("conductor_restartWorker", 1),
             ("conductor_restartWorker", "nobody"), ("conductor_events", None, 0), ("conductor_nodeLogs",),
             ("conductor_commitUnsafePayload", {}), ("optimism_outputAtBlock", "one"), ("conductor_acceptLoss",),
-            ("conductor_handBack",),
+            ("conductor_handBack",), ("conductor_moveBatcher",), ("conductor_restartBatcher",),
+            ("conductor_flushBatcher",), ("conductor_takeBatcher",),
             ("conductor_adoptHead", 1, "0x" + "1" * 64), ("conductor_demoteVoter", "nobody", 0),
             ("conductor_removeServer", follower.name, 999), ("conductor_discardCost", "remove", "nobody"),
             ("conductor_discardCost", "accept-loss"), ("conductor_discardCost", "adopt-head", "0x" + "1" * 64, 1),
@@ -143,6 +144,8 @@ def operate(d, c, lead, follower):
     d.check(summary, {"$ref": "#/components/schemas/Summary"}, "/status.json")
     d.call(lead, "conductor_endHalt")
     d.call(lead, "conductor_takeOver")
+    d.call(lead, "conductor_stopBatcher")
+    d.call(lead, "conductor_startBatcher")
     d.call(lead, "conductor_undrain", follower.name)
     for name in ("conductor_pause", "conductor_resume", "conductor_overrideLeader", "conductor_reload",
                  "conductor_restartWorker", "conductor_stopNode", "conductor_startNode", "conductor_restartNode"):
@@ -261,5 +264,9 @@ def test_described(clusters):
         # These need a damaged cluster: lost_end.py calls the method, and the scenarios make evidence and holes.
         # superseded.py checks the description of another cluster, and guarded_orders.py that of an outside head.
         # retention.py checks that of missing payloads.
-        assert set(d.methods) - d.called == {"conductor_acceptLoss"}, set(d.methods) - d.called
-        assert set(d.types) - d.seen_types == {"BlockRange", "Blocks", "Evidence", "OtherCluster", "OutsideHead"}
+        # operate_batcher.py has an op-batcher, with which it calls those methods and checks those types.
+        assert set(d.methods) - d.called == {
+            "conductor_acceptLoss", "conductor_moveBatcher", "conductor_restartBatcher", "conductor_flushBatcher",
+            "conductor_takeBatcher"}, set(d.methods) - d.called
+        assert set(d.types) - d.seen_types - {"Batcher", "BatcherMember"} == {
+            "BlockRange", "Blocks", "Evidence", "OtherCluster", "OutsideHead", "BatcherAccount"}

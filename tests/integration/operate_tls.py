@@ -207,6 +207,11 @@ def test_turn_on(bin_dir, clusters):
                 node.call("conductor_reload")
                 support.wait_logged(node, "does not use TLS yet")
                 assert ask(node, plain)[0] == 403
+            assert node.status()["batcher"] is None
+            with connect(node, host=OWN, source=FAR) as plain:
+                plain.request("POST", "/", ACTIVE, {"User-Agent": "Go-http-client/1.1"})
+                assert plain.getresponse().status == 403
+            cl.wait_for(lambda: "come without TLS" in c.nodes[1].ctl("batcher"), 10, "the refusal of op-batcher")
             check_new_certificates(bin_dir, node, tls)
             c.wait_blocks(2, 20)
             assert node.child_pid("rpcd") == rpcd
