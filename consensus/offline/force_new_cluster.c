@@ -7,6 +7,7 @@
 #include "consensus/offline/backup.h"
 #include "consensus/offline/check_payloads.h"
 #include "shared/base/fd.h"
+#include "shared/base/manual.h"
 #include "shared/base/prompt.h"
 
 #include <errno.h>
@@ -84,11 +85,15 @@ static void print_storage(const struct force *f)
 
 static bool ask_confirmation(const struct force *f)
 {
-    fprintf(stderr,
-            "This makes %s the only member of a new cluster. Blocks that only the other members have are lost. Those "
-            "members can only come back without their storage, but keep it until the new cluster has the newest "
-            "blocks. Choose the server with the newest log.\n",
-            f->identity->name);
+    fprintf(
+        stderr,
+        "This makes %s the only member of a new cluster. Blocks that only the other members have are lost. Those "
+        "members can only come back without their storage, but keep it until the new cluster has the newest "
+        "blocks. Choose the server with the newest log.\n"
+        "The other machines may have op-batcher and its key, and the first branch on L1 wins. The new cluster "
+        "therefore flushes a managed op-batcher after its first block. To revoke that key, the owner of the chain's "
+        "SystemConfig calls setBatcherHash: see " MANUAL_DIR "emergencies.md#revoke-the-batcher-key\n",
+        f->identity->name);
     if (!isatty(STDIN_FILENO)) {
         fprintf(stderr, "Cannot ask for confirmation without a terminal: add --yes to confirm.\n");
         return false;

@@ -203,6 +203,8 @@ static struct holder_step advance_process(struct holder *h, const struct facts *
     if (!condition_has_lasted(h->silent_ns, LIMIT_BATCHER_SILENT_MS, f->now_ns))
         return flush_if_due(h, f, a);
     why = "it has made no call to the conductor for a minute";
+    /* A hang costs far more time than an exit, so it counts twice. */
+    h->failures++;
     note_failure(h, f, why);
     return stop(h, why);
 }

@@ -142,7 +142,7 @@ static void faults_are_told_apart(void **state)
     assert_int_equal(h.report.state, BATCHER_NOT_LOADING);
     behaviour = SILENT;
     assert_in_range(ms_until(HOLDER_STOP, 100), 59900, 60000);
-    assert_int_equal(h.failures, 1);
+    assert_int_equal(h.failures, 2);
 }
 
 static void a_flush_waits_for_its_block_and_ends(void **state)
