@@ -34,6 +34,16 @@ static bool is_off_chain(const struct facts *f, bool is_by_hand)
            (f->position.kind != POSITION_ON_CHAIN && !is_operators_chain);
 }
 
+/* An op-node whose L1 endpoint has stopped seems to have read all of L1, so the other members' heads count too. */
+static uint64_t find_l1_head(const struct facts *f)
+{
+    uint64_t number = f->node.health.outlook.l1_number;
+    FOR_EACH_PAGE_SERVER (s, &f->cluster.view)
+        if (heads_are_usable(&f->cluster.view, s))
+            number = max_u64(number, s->report.outlook.clients.l1_number);
+    return number;
+}
+
 static enum batcher_fitness assess_source(const struct facts *f, bool is_by_hand)
 {
     const struct msg_health *h = &f->node.health;
@@ -43,7 +53,7 @@ static enum batcher_fitness assess_source(const struct facts *f, bool is_by_hand
     /* After each reset, op-node moves its safe head back, and derives those blocks again. If it is still below the safe
      * mark when it has read all of L1, an L1 reorg has dropped batches, which op-batcher must then post again. */
     const bool derives_again =
-        own_safe_number(f) < f->cluster.view.marks.safe && chain_view_reads_old_l1(h->derived_l1, h->outlook.l1_number);
+        own_safe_number(f) < f->cluster.view.marks.safe && chain_view_reads_old_l1(h->derived_l1, find_l1_head(f));
     const bool lacks_blocks = facts_measure_lag(f) > chain_view_blocks_in(f, LIMIT_BATCHER_BEHIND_MS);
     return derives_again || lacks_blocks ? FITNESS_SOURCE_BEHIND : FITNESS_FULL;
 }

@@ -110,7 +110,7 @@ static void an_exit_without_a_source_is_no_fault(void **state)
 static void it_does_not_post_what_op_node_is_still_deriving(void **state)
 {
     view->marks.safe = SAFE + 1;
-    f.node.health.derived_l1 = L1_HEAD - 3600;
+    f.node.health.derived_l1 = f.node.health.outlook.l1_number = L1_HEAD - 3600;
     assert_int_equal(holder_find_fitness(&f), FITNESS_SOURCE_BEHIND);
     assert_int_equal(ms_until(HOLDER_START, 1000), 600000);
     /* An L1 reorg has dropped the batch. */
