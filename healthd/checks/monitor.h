@@ -37,6 +37,8 @@
 #define MONITOR_LOSS_EVERY_MS 2000
 /* The time between light rounds, which read op-node's heads and whether it sequences. */
 #define MONITOR_LIGHT_MS 1000
+/* The same while a sequencing op-node derives a batch instead of building. */
+#define MONITOR_DERIVING_MS 200
 /* How often to read op-node's chain, peer ID and client kind again while it keeps responding. Another op-node can
  * take its place between two checks. */
 #define MONITOR_IDENTITY_MS 10000

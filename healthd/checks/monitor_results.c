@@ -81,6 +81,7 @@ void monitor_apply_status(struct monitor *m, const struct node_status *given, ui
     h->unsafe_origin = s->unsafe_origin;
     h->safe_head = s->safe_head;
     h->local_safe_head = s->local_safe_head;
+    h->pending_safe_number = s->derived_number;
     if (s->l1_head.number != 0)
         h->l1_head = s->l1_head;
     h->derived_l1 = s->derived_l1.number;
@@ -326,6 +327,14 @@ static void plan_recheck(struct monitor *m, uint64_t now_ns)
         m->next_full_ns = min_u64(m->next_full_ns, now_ns + pause_ms * MS_NS);
 }
 
+/* Returns whether a sequencing op-node has derived blocks since the last published status, but has built none. The
+ * supervisor needs two such statuses before the progress deadline (supervisor/conductor/observe/derivation.h). */
+static bool may_be_busy_deriving(const struct msg_health *h, const struct round_facts *f)
+{
+    return f->check.sync.ok && h->sequencer_active == NODE_YES && f->status.derived_number > h->pending_safe_number &&
+           block_id_equal(&f->status.unsafe_head, &h->unsafe_head);
+}
+
 void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts *f)
 {
     struct monitor *m = ctx;
@@ -335,7 +344,7 @@ void monitor_on_round(void *ctx, enum round_kind kind, const struct round_facts 
     const bool lacked_status = !was_reachable || m->may_have_restarted;
     bool fast = now_ns < m->fast_until_ns;
     m->round = NULL;
-    m->next_light_ns = now_ns + MONITOR_LIGHT_MS * MS_NS;
+    m->next_light_ns = now_ns + (may_be_busy_deriving(h, f) ? MONITOR_DERIVING_MS : MONITOR_LIGHT_MS) * MS_NS;
     m->next_probe_ns = now_ns + (fast ? MONITOR_PROBE_FAST_MS : MONITOR_PROBE_SLOW_MS) * MS_NS;
     /* Record how long optimism_syncStatus took, because that duration extends the next timeout. Record a failed call
      * only if op-node is known to be slow and has answered another call. Otherwise op-node may be hanging. */
@@ -411,6 +420,8 @@ void monitor_on_liveness_round(void *ctx, enum round_kind kind, const struct rou
     /* If op-node has rewound or has a new L1 head, the consensus worker may need that as evidence of an L1 reorg.
      * Request a light round, which reads the status again and publishes it. */
     if (f->check.sync.ok && may_show_reorg(m, &f->status))
+        m->light_wanted = true;
+    if (may_be_busy_deriving(h, f))
         m->light_wanted = true;
     if (loss == LOSS_SUSPECTED)
         m->next_liveness_ns = 0; /* Start the next round immediately, to confirm the suspected loss of blocks. */

@@ -46,6 +46,8 @@ int node_status_parse(const cJSON *result, struct node_status *ret)
     const bool is_local_higher = s.local_safe_head.number > s.safe_head.number;
     s.derived_origin = get_optional_block(
         is_local_higher ? cJSON_GetObjectItemCaseSensitive(result, "local_safe_l2") : safe, "l1origin");
+    s.derived_number = max_u64(get_optional_block(result, "pending_safe_l2").number,
+                               max_u64(s.safe_head.number, s.local_safe_head.number));
     uint64_t sequence;
     if (get_integer(unsafe, "sequenceNumber", &sequence) == 0 && sequence <= s.unsafe_head.number)
         s.epoch_start = s.unsafe_head.number - sequence;

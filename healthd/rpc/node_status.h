@@ -15,6 +15,8 @@ struct node_status {
     uint64_t epoch_start;          /* The number of the first L2 block with this L1 origin, or 0 if unknown. */
     struct block_id safe_head;
     struct block_id local_safe_head; /* All zero if the client does not report local_safe_l2. */
+    /* The last block that derivation has compared. Within a span batch, only pending_safe_l2 shows it. */
+    uint64_t derived_number;
     uint64_t safe_timestamp;
     struct block_id derived_origin; /* The L1 origin of the higher one of the two safe heads. */
     struct block_id finalized_head;

@@ -29,6 +29,7 @@ struct msg_health {
     uint64_t unsafe_timestamp;
     struct block_id unsafe_origin; /* The L1 origin of `unsafe_head`. */
     struct block_id safe_head, local_safe_head;
+    uint64_t pending_safe_number; /* The last block that derivation has compared, even within a span batch. */
     uint64_t safe_timestamp;
     struct block_id l1_head;
     uint64_t status_ns;              /* When the last answered sync status request was sent. */

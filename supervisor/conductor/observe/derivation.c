@@ -19,7 +19,7 @@ bool derivation_on_health(struct derivation *d, const struct msg_health *h, cons
     if (h->status_ns <= d->status_ns)
         return false;
 
-    const uint64_t derived = max_u64(h->safe_head.number, h->local_safe_head.number);
+    const uint64_t derived = max_u64(h->pending_safe_number, h->safe_head.number);
     const uint64_t highest = min_u64(max_u64(d->highest, derived), k->last.head.number);
     const bool is_fast = saturating_sub(highest, d->highest) > 2 * (h->status_ns - d->status_ns) / MS_NS / block_ms;
     const bool is_busy = is_fast && d->was_fast;

@@ -63,6 +63,16 @@ static void test_a_leader_stays_while_all_derive_the_same_batch(void **state)
     expect_staying();
 }
 
+static void test_a_span_batch_moves_only_the_pending_safe_head(void **state)
+{
+    (void)state;
+    for (unsigned i = 1; i <= 20; i++) {
+        f->more.pending_safe_number = SAFE + 100 * i;
+        derive(1, 0, 0);
+    }
+    expect_staying();
+}
+
 static void test_a_leader_that_hangs_in_a_batch_gets_one_deadline(void **state)
 {
     (void)state;
@@ -143,6 +153,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TB(test_a_leader_stays_while_all_derive_the_same_batch),
+        TB(test_a_span_batch_moves_only_the_pending_safe_head),
         TB(test_a_leader_that_hangs_in_a_batch_gets_one_deadline),
         TB(test_a_batch_before_the_block_was_due_earns_no_time),
         TB(test_a_batch_that_is_soon_over_earns_no_time),
