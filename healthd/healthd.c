@@ -217,6 +217,7 @@ void healthd_handle_message(struct healthd *d, enum msg_type type, uint64_t requ
         if (d->l1 != NULL)
             l1_watch_set_query(d->l1, body);
     } else if (type == MSG_NODE_CMD) {
+        batcher_calls_note_command(&d->batcher, body);
         handle_command(d, request_id, body, fd, now_ns);
     } else if (type == MSG_BATCHER_DUTIES) {
         take_batcher_duties(d, body);

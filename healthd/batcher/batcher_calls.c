@@ -19,6 +19,12 @@ void batcher_calls_set_throttle(struct batcher_calls *b, const struct batcher_th
     b->throttle = *throttle;
 }
 
+void batcher_calls_note_command(struct batcher_calls *b, const struct msg_node_cmd *cmd)
+{
+    if (cmd->verb == NODE_CMD_START || cmd->verb == NODE_CMD_TAKEOVER || cmd->verb == NODE_CMD_START_ON_OWN_HEAD)
+        b->throttle_due_ns = 0;
+}
+
 static void on_throttled(void *ctx, const struct rpc_answer *a)
 {
     struct batcher_calls *b = ctx;

@@ -22,6 +22,8 @@ struct batcher_calls {
 };
 
 void batcher_calls_set_throttle(struct batcher_calls *b, const struct batcher_throttle *throttle);
+/* Repeats the limits at once if the command starts the sequencer, whose execution client may have just restarted. */
+void batcher_calls_note_command(struct batcher_calls *b, const struct msg_node_cmd *cmd);
 void batcher_calls_flush(struct batcher_calls *b);
 /* Makes the call that is due, and returns when the next one is. */
 uint64_t batcher_calls_tick(struct batcher_calls *b, uint64_t now_ns);
