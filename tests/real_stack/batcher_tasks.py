@@ -20,10 +20,9 @@ from stack import MACHINE
 
 BLOCK_DA_BYTES, LARGE_BYTES, LARGE_COUNT = 7000, 2000, 12
 THROTTLED = {"batcher_flags": f"--throttle.block-size-upper-limit={BLOCK_DA_BYTES}"}
-FORK_AFTER_S = 180
+FORK_AFTER_S = 240
 FORK = {"last_fork": "jovian", "forks": f"jovian={FORK_AFTER_S}", "batcher_signer": 1}
 QUIET_S = 25  # Several short channels would close in this time.
-ROLLING = ("node", "restart", "--rolling", "--grace", "3")
 
 
 def family(pid):
@@ -104,6 +103,7 @@ def new_member(op):
     before, stack.commands.lists_members = processes(stack), False
     op.bring_back()
     op.ctl("add-voter", *member(n))
+    need("the nodes to be in step", stack.in_step)
     op.settle()
     op.lead_from(n)
     op.safe_passes(time.time())
@@ -124,19 +124,25 @@ def withhold(op):
     op.ctl("resume")
 
 
+def restart_op_nodes(op):
+    for n in sorted(SEQUENCERS, key=op.stack.leaders().count):
+        before = op.stack.processes.pids("node", n)
+        fork_plays.restart_op_node(op.stack, n)
+        need("the new op-node", lambda: op.stack.processes.pids("node", n) != before and op.stack.in_step())
+        op.settle()
+
+
 def hard_fork(op):
     """Jovian is scheduled by a rolling restart of the op-nodes, and op-batcher signs remotely"""
     stack = op.stack
     time_s = json.loads((stack.dir / "rollup.json").read_bytes())["jovian_time"]
     with fork_plays.edited(stack.dir / "rollup.json", lambda config: config.pop("jovian_time")):
-        for n in SEQUENCERS:
-            fork_plays.restart_op_node(stack, n)
-        op.settle()
+        restart_op_nodes(op)
         starts = Starts(stack)
         stack.call(op.leader, "conductor_restartBatcher")
         op.expect("an op-batcher that lacks the fork", starts.count, 30)
         op.safe_passes(time.time(), "posted")
-    op.ctl(*ROLLING)
+    restart_op_nodes(op)
     op.outcome.figures["spare_s"] = time_s - time.time()
     op.require(time.time() < time_s, "the fork activated before the op-nodes had it")
     time.sleep(max(0, time_s - time.time()))
