@@ -165,6 +165,8 @@ void answer_rollup_config(struct world *w, uint64_t id, uint64_t l2_id, const ui
 {
     char json[ANSWER_SIZE], *at = put_hash(json, "\"result\":{\"genesis\":{\"l2\":{\"hash\":", genesis);
     at = put_number(at, ",\"number\":0}},\"l1_chain_id\":", L1_CHAIN_ID);
+    if (w->batchers.is_modelled)
+        at = put_number(at, ",\"seq_window_size\":", BATCHER_WINDOW_BLOCKS);
     stpcpy(put_number(at, ",\"l2_chain_id\":", l2_id), "}");
     health_answer(w, id, json);
 }

@@ -63,7 +63,7 @@ static void use_request(struct world *w, const struct order_command *order, cons
 }
 
 /* Replays the verbs instead of reading the resulting state, so that a product that forgets an order is caught. */
-void check_orders_applied(struct host *h, struct entry *e)
+void check_orders_applied(struct host *h, uint64_t index, struct entry *e)
 {
     struct world *w = h->world;
     struct world_orders *o = &w->orders;
@@ -76,6 +76,8 @@ void check_orders_applied(struct host *h, struct entry *e)
     case ORDER_VERB_HALT:
         use_request(w, order, "a halt begins");
         o->halt = HALT_ORDERED;
+        if (o->withholds)
+            w->batchers.order_index = index;
         break;
     case ORDER_VERB_PREPARE_HALT:
         o->halt = HALT_PREPARED;
@@ -92,6 +94,10 @@ void check_orders_applied(struct host *h, struct entry *e)
     case ORDER_VERB_DRAIN:
     case ORDER_VERB_UNDRAIN:
         use_request(w, order, "a drain begins or ends");
+        if (strcmp(order->text, BATCHER_DRAIN_NAME) == 0) {
+            w->batchers.is_stopped = order->verb == ORDER_VERB_DRAIN;
+            w->batchers.order_index = index;
+        }
         for (struct host *named = w->hosts; named < w->hosts + w->host_count; named++)
             if (strcmp(named->options.server_id, order->text) == 0)
                 named->orders.is_drained = order->verb == ORDER_VERB_DRAIN;

@@ -19,6 +19,7 @@ struct host_orders {
 struct world_orders {
     enum halt_kind halt;              /* in the committed log */
     unsigned asked[ORDER_VERB_COUNT]; /* requests that no committed entry accounts for yet */
+    bool withholds;                   /* the operator's halts do */
     bool was_paused;                  /* any member, ever */
     bool was_resumed;                 /* any member, since all were last paused */
     /* The newest request, until it is answered with success. */
@@ -27,7 +28,7 @@ struct world_orders {
 };
 
 /* An entry is applied for the first time anywhere. */
-void check_orders_applied(struct host *h, struct entry *e);
+void check_orders_applied(struct host *h, uint64_t index, struct entry *e);
 /* A new block is committed. */
 void check_orders_block(struct host *h);
 /* The operator calls a supervisor. */

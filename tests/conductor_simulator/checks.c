@@ -44,7 +44,7 @@ void check_applied(struct host *h, uint64_t index, uint64_t term, struct entry *
     if (wrong != NULL)
         world_fail(w, "%s, entry %" PRIu64 ": %s", h->options.server_id, index, wrong);
     if (is_first && entry_type(e) == ENTRY_COMMAND) {
-        check_orders_applied(h, e);
+        check_orders_applied(h, index, e);
         check_head_moved(h, index, e);
     }
     if (entry_type(e) == ENTRY_CHANGE && index > c->committed.index) {

@@ -83,7 +83,8 @@ uint32_t l1_source_head(struct world *w, const struct l1_source *s)
 /* Nobody accepts a batch whose L1 origin is gone. */
 static uint32_t find_batched(const struct world *w, uint32_t head)
 {
-    uint32_t before = w->l1.blocks[w->l1.blocks[head].parent].batched, block = w->last_sent;
+    uint32_t before = w->l1.blocks[w->l1.blocks[head].parent].batched;
+    uint32_t block = w->batchers.feeds_l1 ? w->batchers.posted : w->last_sent;
     if (w->l1.replaced != 0 && block_is_ancestor(w, w->l1.replaced, block))
         block = w->l1.replacement;
     while (block != 0 &&

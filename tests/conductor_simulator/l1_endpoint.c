@@ -31,6 +31,8 @@ void endpoint_request(struct host *h, uint64_t id, const char *body)
         answer_quantity(w, id, h->endpoint.network == NETWORK_OTHER ? 1 : L1_CHAIN_ID);
     } else if (request_is(method, "eth_getBlockByNumber")) {
         answer_l1_block(h, id, request_number(body));
+    } else if (request_is(method, "eth_getBalance")) {
+        answer_quantity(w, id, UINT64_MAX);
     } else {
         world_fail(w, "L1 is asked what it does not know: %s", body);
     }

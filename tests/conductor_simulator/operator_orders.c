@@ -11,7 +11,11 @@ bool operator_send_order(struct world *w, enum order_verb verb, const struct hos
     struct msg_order m = {.order.verb = verb, .deadline_mono_ns = (w->now_ms + ANSWER_MS) * UINT64_C(1000000)};
     if (leader == NULL || !leader->rpc.up)
         return false;
-    snprintf(m.order.text, sizeof m.order.text, "%s", member != NULL ? member->options.server_id : "");
+    if (verb == ORDER_VERB_DRAIN || verb == ORDER_VERB_UNDRAIN)
+        snprintf(m.order.text, sizeof m.order.text, "%s",
+                 member != NULL ? member->options.server_id : BATCHER_DRAIN_NAME);
+    if (verb == ORDER_VERB_HALT && w->orders.withholds)
+        m.withholding = WITHHOLDING_ON;
     world_log(w, leader, "operator: order %d %s", (int)verb, m.order.text);
     truth_note_accident(w);
     w->orders.asked[verb]++;

@@ -1,4 +1,5 @@
-/* An operator who halts the chain and drains members. `member` is NULL for the verbs of a halt. */
+/* An operator who halts the chain and drains members. `member` is NULL for the verbs of a halt. A drain without
+ * a member stops op-batcher. */
 #ifndef OC_TESTS_SIMULATION_OPERATOR_ORDERS_H
 #define OC_TESTS_SIMULATION_OPERATOR_ORDERS_H
 

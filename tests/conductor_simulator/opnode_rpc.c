@@ -35,6 +35,10 @@ static void ask_client(struct opnode *o, uint64_t id, const char *method)
         answer_bool(w, id, o->syncing_until_ms > w->now_ms);
     } else if (request_is(method, "txpool_status")) {
         health_answer(w, id, "\"result\":{\"pending\":\"0x0\"}");
+    } else if (request_is(method, "miner_setMaxDASize")) {
+        answer_bool(w, id, true);
+    } else if (request_is(method, "eth_call")) { /* op-batcher's address */
+        health_answer(w, id, "\"result\":\"0x00000000000000000000000000000000000000000000000000000000000000b1\"");
     } else if (request_is(method, "eth_blockNumber")) {
         answer_quantity(w, id, w->blocks[o->client_head].id.number);
     } else if (request_is(method, "eth_getBlockByNumber")) {
@@ -172,7 +176,8 @@ void opnode_request(struct opnode *o, uint64_t id, const char *body)
         opnode_answer_as_foreign(o, id, method);
     else if (asks_for_forks(method))
         answer_error(w, id, "the method does not exist");
-    else if (strncmp(method, "eth_", strlen("eth_")) == 0 || request_is(method, "txpool_status"))
+    else if (strncmp(method, "eth_", strlen("eth_")) == 0 || request_is(method, "txpool_status") ||
+             request_is(method, "miner_setMaxDASize"))
         ask_client(o, id, method);
     else if (request_is(method, "optimism_syncStatus"))
         tell_status(o, id);

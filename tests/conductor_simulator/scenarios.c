@@ -18,6 +18,8 @@
 /* A block may just miss one feed. A feed reads two statuses, and each may wait for that of a health check. */
 #define FED_STATUSES 8
 #define JOIN_MS 30000
+/* The share of the other scenarios' seeds that have a managed op-batcher. */
+#define BATCHER_PERCENT 15
 /* The other node may have to start first, and its health must be checked. A leader that is not ready waits ten seconds
  * for it. */
 #define TRANSFER_MS 20000
@@ -418,6 +420,11 @@ static const struct scenario SCENARIOS[] = {
     {"a slow standby", scenario_slow_standby, 30, false},
     {"a failed promotion", scenario_failed_promotion, 30, false},
     {"replacements among faults", scenario_replacements_among_faults, 100, false},
+    {"a lost holder", scenario_lost_holder, 60, false},
+    {"op-batcher stays", scenario_batcher_stays, 30, false},
+    {"op-batcher fails", scenario_batcher_fails, 10, false},
+    {"op-batcher is stopped", scenario_batcher_is_stopped, 40, false},
+    {"op-batcher among faults", scenario_batcher_among_faults, 150, false},
     {"an election during a commit", scenario_election_during_commit, 0, false},
     {"refused commits", scenario_refused_commits, 0, false},
     {"a wedged follower", scenario_wedged_follower, 0, false},
@@ -466,6 +473,12 @@ const struct scenario *scenarios_find(const char *name)
     return NULL;
 }
 
+static bool needs_posted_batches(const struct scenario *s)
+{
+    return s->run == scenario_lost_holder || s->run == scenario_batcher_stays || s->run == scenario_batcher_fails ||
+           s->run == scenario_batcher_is_stopped;
+}
+
 /* Flags must be set before the conductors start. */
 static void set_flags(struct host *h, const struct scenario *s)
 {
@@ -476,6 +489,8 @@ static void set_flags(struct host *h, const struct scenario *s)
         h->options.replace_voter_after_ms = s->run == scenario_replacements_among_faults ? 1000 : 20000;
     if (s->run == scenario_failed_promotion)
         h->options.replace_voter_after_ms = 90000;
+    if (needs_posted_batches(s)) /* this check would make every node unhealthy while op-batcher is away */
+        h->options.safe_enabled = false;
     if (s->run == scenario_overloaded_builders)
         h->options.boost_enabled = true;
     /* A second wrong clock could leave no quorum of clocks that agree, or cancel the jump. */
@@ -510,10 +525,16 @@ void scenarios_run(struct world *w, const struct scenario *chosen)
         const struct scenario *s = chosen != NULL ? chosen : choose_scenario(w);
         for (struct host *h = w->hosts; h < w->hosts + w->host_count; h++)
             set_flags(h, s);
+        w->batchers.feeds_l1 = needs_posted_batches(s);
+        if (w->batchers.feeds_l1 || s->run == scenario_batcher_among_faults ||
+            (chosen == NULL && dice_chance(&w->dice, BATCHER_PERCENT)))
+            batcher_choose_candidates(w, w->batchers.feeds_l1);
         run_ms(w, 500);
         expect_progress(w, 2);
+        (void)expect_one_batcher(w, BATCHER_RECOVERY_MS);
         w->playing = s->name;
         s->run(w);
     }
     expect_settled(w);
+    (void)expect_one_batcher(w, BATCHER_RECOVERY_MS);
 }

@@ -81,6 +81,13 @@ void scenario_unpaused_voter(struct world *w);
 void scenario_drain(struct world *w);
 void scenario_orders_among_faults(struct world *w);
 
+/* ---- scenarios_batcher.c ---- */
+void scenario_lost_holder(struct world *w);
+void scenario_batcher_stays(struct world *w);
+void scenario_batcher_fails(struct world *w);
+void scenario_batcher_is_stopped(struct world *w);
+void scenario_batcher_among_faults(struct world *w);
+
 /* ---- scenarios_non_voter.c: --raft.replace-voter-after ---- */
 void scenario_dead_voter(struct world *w);
 void scenario_interrupted_replacement(struct world *w);

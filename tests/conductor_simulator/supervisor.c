@@ -131,6 +131,8 @@ void supervisor_start(struct host *h)
                                     .node_stop = on_node_stop,
                                     .node_restart = on_node_restart,
                                     .node_kill = on_node_kill,
+                                    .batcher_start = batcher_start,
+                                    .batcher_stop = batcher_stop,
                                     .worker_restart = on_worker_restart,
                                     .publish = on_publish,
                                     .stop_finished = on_stop_finished,
@@ -168,6 +170,7 @@ void supervisor_kill(struct host *h)
     h->sup = (struct process){.up_at_ms = NEVER};
     conductor_free(h->conductor);
     h->conductor = NULL;
+    batcher_of(h)->up = false;
     wake(h);
     consensus_kill(h, true);
     health_kill(h);

@@ -352,6 +352,7 @@ void truth_look(struct world *w)
         t->calm_faults = t->faults - is_unpublished;
         t->unable_hosts = 0;
     }
+    check_batcher_look(w);
     if (!w->liveness.is_on)
         check_progress(w);
 }

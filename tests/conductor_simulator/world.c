@@ -461,6 +461,7 @@ static void step_host(struct host *h)
         rpc_step(h);
     if (h->opnode.due_ms <= w->now_ms)
         opnode_step(&h->opnode);
+    batcher_step(h);
     if (is_awake(w, &h->sup))
         supervisor_step(h);
     if (h->left)
@@ -481,6 +482,7 @@ static uint64_t host_due_ms(const struct host *h)
         due_ms = earlier(due_ms, later(consensus_due_ms(h), h->cons.frozen_until_ms));
     if (h->health.up)
         due_ms = earlier(due_ms, health_due_ms(h));
+    due_ms = earlier(due_ms, batcher_due_ms(h));
     if (h->rpc.up)
         due_ms = earlier(due_ms, rpc_due_ms(h));
     return h->restart_ms != 0 ? earlier(due_ms, h->restart_ms) : due_ms;

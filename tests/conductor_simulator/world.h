@@ -21,6 +21,7 @@
 #include "rpcd/commit/commit_decisions.h"
 #include "shared/shm/page_contents.h"
 #include "supervisor/conductor/conductor.h"
+#include "tests/conductor_simulator/batcher.h"
 #include "tests/conductor_simulator/check_orders.h"
 #include "tests/conductor_simulator/check_rates.h"
 #include "tests/conductor_simulator/faults.h"
@@ -322,6 +323,7 @@ struct world {
     const char *playing; /* for the message of a failure */
     struct truth truth;
     struct world_orders orders;
+    struct batchers batchers;
     struct replica replica;
     struct replica_member replica_member;
     struct liveness liveness;
