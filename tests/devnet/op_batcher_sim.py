@@ -29,7 +29,7 @@ def setting(name, default=""):
     return os.environ.get("OP_BATCHER_" + name.upper().replace("-", "_").replace(".", "_"), default)
 
 
-def log(level, message, **fields):
+def log(level, message, /, **fields):
     print(f'lvl={level} msg="{message}"', *(f"{key}={value}" for key, value in fields.items()), flush=True)
 
 
@@ -47,7 +47,7 @@ def read_switches():
         return {}
 
 
-def end(code, message, **fields):
+def end(code, message, /, **fields):
     log("crit", message, **fields)
     record("exited", code=code)
     os._exit(code)
@@ -198,7 +198,7 @@ def serve_admin_api(batcher):
 def main():
     record("started", uid=os.getuid(), channel_duration=int(setting("max-channel-duration", "0")))
     if read_switches().get("fail_start") or not setting("private-key"):
-        end(1, "Application failed", message_text='"failed to init Tx manager: could not init signer"')
+        end(1, "Application failed", message='"failed to init Tx manager: could not init signer"')
     log("info", "Initializing Batch Submitter", rollup_rpc=setting("rollup-rpc"))  # The real one logs the token, too.
     batcher = Batcher()
     try:
