@@ -120,7 +120,8 @@ const struct command command_table[] = {
                     "The halt survives restarts and failovers. It requires a quorum, and feature level 4 on every "
                     "member. Exits with 1 if a member that was sequencing is unreachable. op-batcher keeps posting the "
                     "last blocks, and `batcher flush` waits for that. With `--withhold`, a managed op-batcher is "
-                    "stopped, and an unmanaged one can load no further blocks.",
+                    "stopped, and an unmanaged one can load no further blocks. The exit code is then also 1 if a "
+                    "member that ran op-batcher is unreachable.",
      .risks = "No block is committed until you run `resume`. A halt stops neither derivation from L1 nor an op-node "
               "that bypasses its conductor. Withheld blocks are replaced when the sequencing window ends.",
      .examples = "conductorctl halt --reason maintenance\n"

@@ -41,7 +41,10 @@ static void add_last_load(const struct status_batcher *b, char text[DOCTOR_TEXT_
 {
     if (b->loaded_age_s == STATUS_NEVER)
         return;
-    SAY(". It last loaded block %" PRIu64 ", ", b->loaded_number);
+    if (b->loaded_number != 0)
+        SAY(". It last loaded block %" PRIu64 ", ", b->loaded_number);
+    else
+        SAY(". It last loaded a block ");
     phrase_add_duration(text, DOCTOR_TEXT_SIZE, b->loaded_age_s);
     SAY(" ago");
 }
@@ -205,7 +208,7 @@ static void report_duplicates(struct doctor_report *r, const struct conductor_st
     char names[DOCTOR_FIX_SIZE] = "";
     unsigned managed = 0;
     FOR_EACH_MEMBER (m, s) {
-        if (!m->is_current || m->batcher.state < BATCHER_RUNNING || m->batcher.state > BATCHER_NOT_LANDING)
+        if (!member_runs_batcher(m))
             continue;
         phrase_list(names, sizeof names, " and ", m->id);
         managed++;

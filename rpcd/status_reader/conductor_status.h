@@ -332,6 +332,10 @@ static inline bool member_has_failed_attempt(const struct member_status *m)
 {
     return m->is_current && m->attempt != ATTEMPT_NONE && m->attempt != ATTEMPT_RESULT_COUNT;
 }
+static inline bool member_runs_batcher(const struct member_status *m)
+{
+    return m->is_current && m->batcher.state >= BATCHER_RUNNING && m->batcher.state <= BATCHER_NOT_LANDING;
+}
 static inline bool member_op_node_hangs(const struct member_status *m)
 {
     return (m->failing & HEALTH_BIT(HEALTH_NODE_HANGS)) != 0;

@@ -1,6 +1,7 @@
 """conductorctl batcher and doctor's findings about op-batcher, with stand-ins for op-batcher."""
 import http.client
 import json
+import signal
 
 import pytest
 
@@ -71,6 +72,7 @@ def test_commands_control_a_managed_op_batcher(clusters):
         assert c.batchers.running()
 
         asked.ctl("halt", "--withhold", "--yes")
+        assert {m["process"] for m in shown(lead)["members"]} == {"off"}
         cl.wait_for(lambda: shown(asked)["state"] == "withheld" and not c.batchers.running(), 10, "the halt to stop it")
         assert not findings(asked)
         asked.ctl("resume")
@@ -91,6 +93,17 @@ def test_a_failing_op_batcher_is_quoted(clusters):
         c.batchers.switch(holder, fail_start=1)
         assert "exit code 1: Application failed" in asked.ctl("batcher", "restart", code=1)
         assert wait_finding(asked, "batcher_not_running", "Application failed")["severity"] == "error"
+
+
+def test_a_withheld_halt_names_a_holder_that_it_cannot_see(clusters):
+    with clusters.running(block_time_ms=500, batchers={"candidates": (2,)}) as c:
+        holder, lead = c.batchers.wait_holder(), c.wait_sequencer()
+        cl.wait_for(lambda: shown(lead)["state"] == "running", 10, "op-batcher to run")
+        holder.kill_tree(signal.SIGSTOP)
+        said = lead.ctl("halt", "--withhold", "--yes", code=1)
+        holder.kill_tree(signal.SIGCONT)
+        assert f"{holder.name} is unreachable, and had op-batcher" in said
+        cl.wait_for(lambda: not c.batchers.running(), 20, "the holder to hear of the halt")
 
 
 def test_an_unmanaged_op_batcher_is_seen_and_so_are_refusals(clusters):

@@ -84,11 +84,6 @@ static int finish(const struct ctl_request *req, struct conductor_status *before
     return progress == PROGRESS_DONE ? CTL_OK : CTL_REFUSED;
 }
 
-static bool runs_batcher(const struct member_status *m)
-{
-    return m->is_current && m->batcher.state >= BATCHER_RUNNING && m->batcher.state <= BATCHER_NOT_LANDING;
-}
-
 static bool has_candidate(const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s)
@@ -115,7 +110,7 @@ static enum progress judge_start(const struct ctl_request *req, const struct con
         return PROGRESS_FAILED;
     if (!is_in_place)
         return PROGRESS_PENDING;
-    if (runs_batcher(holder) && (is_new_process || is_start || wanted != NULL))
+    if (member_runs_batcher(holder) && (is_new_process || is_start || wanted != NULL))
         return PROGRESS_DONE;
     return is_new_process && holder->batcher.state == BATCHER_FAILING ? PROGRESS_FAILED : PROGRESS_PENDING;
 }
@@ -146,31 +141,37 @@ int ctl_batcher_start(const struct ctl_request *req)
 
 /* ---- stop ---- */
 
+bool cluster_has_ended_batcher(const struct conductor_status *status)
+{
+    FOR_EACH_MEMBER (m, status)
+        if (m->is_current && m->batcher.state != BATCHER_OFF)
+            return false;
+    return true;
+}
+
+/* A holder that is cut off keeps its op-batcher running, also after it has been replaced. */
+bool cluster_warn_of_running_batcher(const struct conductor_status *status)
+{
+    bool is_found = false;
+    FOR_EACH_MEMBER (m, status) {
+        if (m->batcher.state == BATCHER_OFF)
+            continue;
+        fprintf(stderr,
+                "conductorctl: the order is recorded, but %s %s. Make sure that it has stopped there, for example by "
+                "stopping op-conductor\n",
+                m->id,
+                m->is_current ? "still has op-batcher" : "is unreachable, and had op-batcher when it last reported");
+        is_found = true;
+    }
+    return is_found;
+}
+
 static enum progress judge_stop(const struct ctl_request *req, const struct conductor_status *before,
                                 const struct conductor_status *now)
 {
     (void)req;
     (void)before;
-    FOR_EACH_MEMBER (m, now)
-        if (m->is_current && m->batcher.state != BATCHER_OFF)
-            return PROGRESS_PENDING;
-    return now->batcher.holder[0] == '\0' ? PROGRESS_DONE : PROGRESS_PENDING;
-}
-
-/* Returns whether a member that cannot be seen may still run op-batcher, and says so. */
-static bool warn_of_unseen_holder(const struct conductor_status *before, const struct conductor_status *now)
-{
-    bool is_unseen = false;
-    FOR_EACH_MEMBER (m, now) {
-        if (m->is_current || strcmp(m->id, before->batcher.holder) != 0)
-            continue;
-        fprintf(stderr,
-                "conductorctl: the stop is recorded, but the holder %s is unreachable, and may run op-batcher until it "
-                "hears of the stop\n",
-                m->id);
-        is_unseen = true;
-    }
-    return is_unseen;
+    return cluster_has_ended_batcher(now) && now->batcher.holder[0] == '\0' ? PROGRESS_DONE : PROGRESS_PENDING;
 }
 
 int ctl_batcher_stop(const struct ctl_request *req)
@@ -190,7 +191,7 @@ int ctl_batcher_stop(const struct ctl_request *req)
         batches_describe_unposted(now, blocks, sizeof blocks);
     if (progress != PROGRESS_DONE) {
         explain(now, "the stop is recorded, but has not taken effect");
-    } else if (warn_of_unseen_holder(before, now)) {
+    } else if (cluster_warn_of_running_batcher(now)) {
         progress = PROGRESS_FAILED;
     } else if (!now->batcher.is_managed) {
         fprintf(stderr, "conductorctl: the stop is recorded, but it does not affect an unmanaged op-batcher: stop that "

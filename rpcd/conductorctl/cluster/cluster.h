@@ -32,6 +32,11 @@ bool cluster_is_settled(const struct conductor_status *status, const char *unuse
  * next step. */
 void cluster_explain_route(const char *lead_in, const struct conductor_status *status);
 
+/* Returns whether every reachable member has reported that its managed op-batcher is off. */
+bool cluster_has_ended_batcher(const struct conductor_status *status);
+/* Returns whether a member may still run op-batcher although it should not, and names each one on stderr. */
+bool cluster_warn_of_running_batcher(const struct conductor_status *status);
+
 /* Returns a JSON array with `first`, then `second` unless it is NULL, then `true` if `is_forced`. The caller frees it.
  * The program exits when out of memory. */
 char *cluster_make_params(const char *first, const char *second, bool is_forced);

@@ -9,7 +9,8 @@
  *    keep gossiping them.
  *
  * The command succeeds only if the halt shows in the status, no member reports a running sequencer, no member that has
- * stopped reporting was last seen sequencing, and the leader knows whether its op-node sequences.
+ * stopped reporting was last seen sequencing, and the leader knows whether its op-node sequences. If the halt withholds
+ * its blocks, the same goes for a managed op-batcher.
  *
  * pause.c ends a halt, and also implements the commands for a halt by pausing.
  */
@@ -35,6 +36,11 @@ static bool has_stopped(const struct conductor_status *status, const char *unuse
 {
     (void)unused;
     return is_ordered(status) && conductor_status_find_sequencer(status) == NULL;
+}
+
+static bool has_taken_effect(const struct conductor_status *status, const char *unused)
+{
+    return has_stopped(status, unused) && (!status->halt.withholds || cluster_has_ended_batcher(status));
 }
 
 /* Returns whether to send conductor_halt now, which requires a reachable leader with a lease. If the node runs a
@@ -243,7 +249,7 @@ int ctl_halt(const struct ctl_request *req)
         return CTL_REFUSED;
     const uint64_t timeout_ms = cluster_read_seconds_ms(req->timeout, STOP_TIMEOUT_S);
     const uint64_t end_ms = clock_mono_ms() + timeout_ms;
-    status = cluster_wait(req, has_stopped, NULL, timeout_ms);
+    status = cluster_wait(req, has_taken_effect, NULL, timeout_ms);
     const bool is_state_unknown = has_stopped(status, NULL) && is_sequencer_state_unknown(req, self, leader, end_ms);
     if (is_ordered(status) && (req->is_json || !expected_other_conductor(status)))
         print_outcome(req, status, is_state_unknown);
@@ -277,8 +283,9 @@ int ctl_halt(const struct ctl_request *req)
     const bool fails_to_post = req->is_posting && status->halt.withholds;
     if (fails_to_post)
         fprintf(stderr, "conductorctl: the halt still withholds its blocks. Transfer leadership to an upgraded node\n");
-    code =
-        has_stopped(status, NULL) && unreported == NULL && !is_state_unknown && !fails_to_post ? CTL_OK : CTL_REFUSED;
+    const bool may_leak = status->halt.withholds && cluster_warn_of_running_batcher(status);
+    const bool is_certain = has_stopped(status, NULL) && unreported == NULL && !is_state_unknown;
+    code = is_certain && !fails_to_post && !may_leak ? CTL_OK : CTL_REFUSED;
     ctl_status_free(status);
     return code;
 }

@@ -30,7 +30,7 @@ static void print_place(FILE *out, const struct conductor_status *s)
         print_duration(out, ", started ", holder->batcher.uptime_s, " ago");
     fprintf(out, "\n");
     if (b->reason != ASSIGNED_NEVER && b->reason < BATCHER_REASON_COUNT)
-        fprintf(out, LABEL "%s, because %s\n", "holder", holder->exists ? holder->id : "none",
+        fprintf(out, LABEL "to %s, because %s\n", "assigned", holder->exists ? holder->id : "nobody",
                 batcher_reason_text(b->reason));
     const char *label = "candidates";
     FOR_EACH_MEMBER (m, s) {
@@ -49,8 +49,10 @@ static void print_progress(FILE *out, const struct conductor_status *s)
     if (b->loaded_age_s == STATUS_NEVER) {
         fprintf(out, LABEL "nothing yet\n", "loaded");
     } else {
-        fprintf(out, LABEL "block %" PRIu64, "loaded", b->loaded_number);
-        print_duration(out, ", ", b->loaded_age_s, " ago\n");
+        fprintf(out, LABEL, "loaded");
+        if (b->loaded_number != 0)
+            fprintf(out, "block %" PRIu64 ", ", b->loaded_number);
+        print_duration(out, "", b->loaded_age_s, " ago\n");
     }
     fprintf(out, LABEL, "posted");
     if (b->posted_age_s == STATUS_NEVER)
