@@ -111,6 +111,17 @@ static const char *describe_absence(const struct conductor_status *s, char text[
                          : READ_ITS_LOG ", and correct the cause. The cluster keeps restarting op-batcher, and tries "
                                         "the other candidates";
     }
+    if (holder->is_current && holder->batcher.fitness >= FITNESS_SOURCE_BEHIND && s->batcher.failed_moves > 0) {
+        SAY("op-batcher has kept failing%s, and is now starting on %s",
+            fails_everywhere(s) ? " on every candidate" : "", holder->id);
+        FOR_EACH_MEMBER (m, s) {
+            if (m->batcher.failure[0] == '\0')
+                continue;
+            SAY(". Its last failure on %s: %s", m->id, m->batcher.failure);
+            break;
+        }
+        return "if it fails there too, look for a cause that the candidates share. For details, " READ_ITS_LOG;
+    }
     SAY("op-batcher is not running");
     if (holder->exists && !holder->is_current)
         SAY(", as far as this node can tell: its holder %s is unreachable", holder->id);

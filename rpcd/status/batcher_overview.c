@@ -118,6 +118,13 @@ static bool has_moved_in_vain(const struct page_consensus *c, const struct batch
     return p->loaded_number > o->safe_number && sequencing_window_find(c).used > p->channel_duration;
 }
 
+/* A move for a failure has cured nothing until op-batcher loads again, so the finding must not lapse with it. */
+static enum posting_state judge_start(const struct page_consensus *c, const struct batcher_overview *o)
+{
+    return o->assignment.failed_moves > 0 && o->unsafe_blocks > 0 && !has_lately_worked(c) ? POSTING_NOT_RUNNING
+                                                                                           : POSTING_STARTING;
+}
+
 static enum posting_state judge_managed(const struct page_consensus *c, const struct batcher_overview *o)
 {
     const struct page_server *holder = find_member(c, o->assignment.holder);
@@ -130,7 +137,7 @@ static enum posting_state judge_managed(const struct page_consensus *c, const st
             return POSTING_NOT_LOADING;
         return has_moved_in_vain(c, o, holder) ? POSTING_NOT_LANDING : POSTING_RUNNING;
     case BATCHER_STARTING:
-        return POSTING_STARTING;
+        return judge_start(c, o);
     case BATCHER_NOT_LOADING:
         return POSTING_NOT_LOADING;
     case BATCHER_NOT_LANDING:
@@ -139,7 +146,7 @@ static enum posting_state judge_managed(const struct page_consensus *c, const st
         return POSTING_NOT_RUNNING;
     default:
         /* A fit holder has yet to hear of its assignment. */
-        return holder->report.batcher.fitness >= FITNESS_SOURCE_BEHIND ? POSTING_STARTING : judge_absence(c, o);
+        return holder->report.batcher.fitness >= FITNESS_SOURCE_BEHIND ? judge_start(c, o) : judge_absence(c, o);
     }
 }
 

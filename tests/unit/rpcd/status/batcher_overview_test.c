@@ -193,6 +193,17 @@ static void test_failures_are_quoted(void **state)
     EXPECT(NOT_RUNNING, "error not_running", "failing on b. Its last failure: exit 1: t=1 \"bad key\"");
     strcpy(report_of(C)->process.failure, "exit 1");
     EXPECT(NOT_RUNNING, "error not_running", "on every candidate");
+
+    /* The next move has cured nothing yet. */
+    report_of(B)->process.loaded_s = NOW_S - 100;
+    report_of(B)->process.state = BATCHER_OFF;
+    assign("c", ASSIGNED_FAILING);
+    EXPECT(NOT_RUNNING, "error not_running",
+           "on every candidate, and is now starting on c. Its last failure on a: exit");
+    report_of(C)->process.state = BATCHER_STARTING;
+    EXPECT(NOT_RUNNING, "error not_running", "starting on c");
+    report_of(C)->process.state = BATCHER_RUNNING;
+    EXPECT_QUIET(RUNNING);
 }
 
 static void test_a_stop_warns_while_blocks_are_not_safe(void **state)
