@@ -45,6 +45,9 @@ static bool is_ready(const struct conductor_status *s, struct turn *turn, char r
     snprintf(ret_why, WHY_SIZE, "%s cannot take over yet: its op-node has no head", s->node);
     if (!s->node_head.is_known && s->readiness != READY_WITNESS && has_chain_begun(s))
         return false;
+    snprintf(ret_why, WHY_SIZE, "%s should not take over yet: its op-node is still reading L1 again", s->node);
+    if (s->rereads_l1)
+        return false;
     /* The node can vote and lead without the older payloads, but the next step of a procedure could lose them.
      * Later blocks are left out. A member with a slow disk always lacks a few of the newest, and the wait would not
      * end. */

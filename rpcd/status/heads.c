@@ -100,3 +100,13 @@ uint64_t heads_block_age_ms(const struct page_consensus *p, const struct msg_hea
     /* Block timestamps are whole seconds, so the age counts from the end of the second that the timestamp names. */
     return max_u64(age_ms, wall_ms - (h->unsafe_timestamp + 1) * 1000);
 }
+
+bool heads_reread_l1(const struct page_consensus *c, const struct msg_health *h, uint64_t uptime_ms)
+{
+    if (uptime_ms >= LIMIT_REREAD_L1_MS || c->marks.safe == 0)
+        return false;
+    FOR_EACH_PAGE_SERVER (s, c)
+        if (heads_are_usable(c, s) && s->report.derivation.current_l1 > h->derived_l1 + 2)
+            return true;
+    return false;
+}

@@ -24,6 +24,12 @@ uint64_t heads_l1_lag_s(const struct msg_health *h, uint64_t wall_s);
  * their safe heads or as the L1 origins of their unsafe heads. */
 bool heads_are_forked(const struct page_consensus *c, const struct page_server *member);
 
+/* Returns whether an op-node that has run for `uptime_ms` is still reading the L1 blocks that another member has
+ * passed. It builds no block while it derives their batches, and its first blob also makes it load the KZG setup for
+ * seconds. It should therefore not be handed leadership yet. Those batches come first, so the answer is soon false in
+ * any case. */
+bool heads_reread_l1(const struct page_consensus *c, const struct msg_health *h, uint64_t uptime_ms);
+
 struct endpoint_lag {
     uint64_t blocks, seconds;
 };

@@ -437,6 +437,9 @@ void status_put_json(const struct status *s, struct text *out)
     put_wait_reason(out, supervisor.wait_reason);
     put_health(out, &health, has_health, supervisor.healthy != 0);
     text_put(out, ",\"below_safe_mark_s\":%" PRIu64, supervisor.below_safe_mark_s);
+    const struct page_child *node = &supervisor.children[CHILD_NODE];
+    const uint64_t uptime_ms = node->pid != 0 ? saturating_sub(clock_mono_ms(), node->spawned_ms) : UINT64_MAX;
+    text_put(out, ",\"rereads_l1\":%s", bool_text(heads_reread_l1(&consensus, &health.last, uptime_ms)));
     put_client(out, &health.last, &supervisor);
     put_consensus(out, &consensus, has_consensus);
     text_put(out, ",\"rpc_certificate_expires_s\":%" PRIu64, s->rpc_certificate_expires_s);

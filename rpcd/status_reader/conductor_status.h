@@ -243,6 +243,7 @@ struct conductor_status {
         /* `reason` is "" if no commit was rejected for its encoding, size or feature level. */
         const char *from, *reason;
     } unreadable_commit;
+    bool rereads_l1;             /* op-node has just started, and would stall as the leader. */
     bool has_uncommitted_blocks; /* The cluster has no block, but op-node's head keeps rising. */
 
     struct {

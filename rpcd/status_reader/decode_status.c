@@ -318,6 +318,7 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->safe_lag_s = number(s, json, "safe_lag_s");
     s->safe_interval_s = number(s, json, "safe_interval_s");
     s->below_safe_mark_s = number(s, json, "below_safe_mark_s");
+    s->rereads_l1 = flag(s, json, "rereads_l1");
     s->l1_lag_s = number(s, json, "l1_lag_s");
     s->block_time_ms = number(s, json, "block_time_ms");
     s->client.kind = kind < CLIENT_KIND_COUNT ? kind : CLIENT_UNKNOWN;

@@ -95,6 +95,8 @@ enum rolling_result rolling_check_restarted(const struct conductor_status *own, 
         return ROLLING_NOT_YET;
     if (!own->node_head.is_known || own->node_head.number + ROLLING_LAG_MAX_BLOCKS < head)
         return explain(ROLLING_NOT_YET, ret_why, "its op-node is not at the head yet");
+    if (own->rereads_l1)
+        return explain(ROLLING_NOT_YET, ret_why, "its op-node is still reading L1 again");
     return ROLLING_GOOD;
 }
 

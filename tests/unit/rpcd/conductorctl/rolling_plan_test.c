@@ -86,6 +86,7 @@ static void a_restarted_op_node_is_ready_again(void **state)
         {OWN("'node_head':null,'unsafe_head':null,", "paused"), ROLLING_NOT_YET, "not at the head"},
         {OWN("'node_head':{'number':67},", "ready"), ROLLING_NOT_YET, "not at the head"},
         {OWN("'health_reason':'node_unreachable',", "paused"), ROLLING_NOT_YET, "op-node unreachable"},
+        {OWN("'rereads_l1':true,", "ready"), ROLLING_NOT_YET, "reading L1 again"},
         {OWN("'el_syncing':true,", "drained"), ROLLING_NOT_YET, "syncing"},
         {OWN(OP_NODE("failed", "1") ",", "node_down"), ROLLING_BAD, "cannot be started"},
         {OWN(OP_NODE("running", "5") ",", "ready"), ROLLING_BAD, "keeps exiting"},

@@ -58,8 +58,19 @@ static void forks(void **state)
     }
 }
 
+static void rereading_l1_ends_by_itself(void **state)
+{
+    static struct page_consensus c = {.marks.safe = 1, .server_count = 2};
+    (void)state;
+    c.servers[1].report.derivation.current_l1 = 100;
+    assert_true(heads_reread_l1(&c, &(struct msg_health){.derived_l1 = 97}, 29999));
+    assert_false(heads_reread_l1(&c, &(struct msg_health){.derived_l1 = 97}, 30000));
+    assert_false(heads_reread_l1(&c, &(struct msg_health){.derived_l1 = 98}, 0));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(lags), cmocka_unit_test(forks)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(lags), cmocka_unit_test(forks),
+                                       cmocka_unit_test(rereading_l1_ends_by_itself)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
