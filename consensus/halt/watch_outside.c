@@ -63,6 +63,10 @@ static struct outside_head find_head(const struct core *core, struct outside_wat
     if (block_index_head(v.chain.block_index) == NULL || !v.chain.has_head ||
         shadow_find_state(core, watch->shadow, NULL).mode != SHADOW_OFF)
         return (struct outside_head){0};
+    /* Until a rewind is applied, the index does not know that its blocks are discarded. They would pass for blocks from
+     * outside, and a halt would record a successor for good. */
+    if (v.chain.head.number < block_index_head(v.chain.block_index)->number)
+        return watch->head;
     const struct head_input heads = {
         .block_index = v.chain.block_index, .members = &v.members, .ages = &watch->rewind->ages};
     struct outside_input in = {.heads = &heads,

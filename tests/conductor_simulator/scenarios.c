@@ -388,6 +388,7 @@ static const struct scenario SCENARIOS[] = {
     {"an override during a commit", scenario_override_during_commit, 50, false},
     {"a lost builder", scenario_lost_builder, 30, true},
     {"a leader that misses a reorg", scenario_blind_leader, 0, true},
+    {"a reorg in a halt", scenario_reorg_in_halt, 0, true},
     {"a misleading L1", scenario_misleading_l1, 500, true},
     {"a single fault", scenario_single_fault, 1100, false},
     {"slow disks", scenario_slow_disks, 200, false},

@@ -24,6 +24,7 @@ struct host *scenarios_find_other_sequencer(struct world *w, const struct host *
 
 /* ---- scenarios_chain.c: one accident of L1 or of the clients, played to its end ---- */
 void scenario_reorg(struct world *w);
+void scenario_reorg_in_halt(struct world *w);
 void scenario_misleading_l1(struct world *w);
 void scenario_fork_after_reorg(struct world *w);
 void scenario_stuck_endpoints(struct world *w);

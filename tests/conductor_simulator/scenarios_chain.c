@@ -1,4 +1,5 @@
 /* One accident of L1 or of the clients, played for longer than the rounds with many faults last. */
+#include "tests/conductor_simulator/operator_orders.h"
 #include "tests/conductor_simulator/opnode_internal.h"
 #include "tests/conductor_simulator/scenarios.h"
 
@@ -294,5 +295,21 @@ void scenario_blind_leader(struct world *w)
     for (const uint64_t end_ms = w->now_ms + 120000; !block_is_good(w, w->last_acked); run_ms(w, 500))
         if (w->now_ms > end_ms)
             world_fail(w, "the chain is still on orphaned blocks, although a quorum proves the reorg");
+    end(w, false);
+}
+
+/* The halt must not take the orphaned blocks of an op-node that misses the reorg for those of another sequencer. */
+void scenario_reorg_in_halt(struct world *w)
+{
+    run_ms(w, (w->l1.confirmations + 4) * w->l1.block_time_ms);
+    struct host *blind = scenarios_find_other_sequencer(w, begin(w));
+    if (blind == NULL || !can_prove_reorg_without(w, blind))
+        return;
+    operator_give_order(w, ORDER_VERB_HALT, NULL);
+    blind->node_l1.lag_ms = blind->node_l1.lag_until_ms = NEVER;
+    blind->node_l1.lag_from_ms = w->now_ms - 1;
+    l1_reorg(w, w->l1.confirmations + 3, 1);
+    run_ms(w, 10 * w->l1.block_time_ms);
+    operator_give_order(w, ORDER_VERB_END_HALT, NULL);
     end(w, false);
 }
