@@ -449,7 +449,7 @@ groups:
       # Each move interrupts the fault for a moment, which must not restart the wait.
       - alert: OpConductorBatcherFails
         expr: max_over_time(job:op_conductor_batcher_fault[2m])
-        for: 6m
+        for: 5m
         labels: {severity: critical}
         annotations:
           summary: "op-batcher of {{ $labels.job }} gets no blocks to L1"
