@@ -2,7 +2,7 @@
 # Takes the answers that are given: flags, a file, an invitation. No message repeats a value that may hold a key.
 
 ID='' CONSENSUS_ADDR='' CONSENSUS_PORT='' RPC_PORT='' NODE_RPC='' EXECUTION_RPC='' NODE_COMMAND='' MIN_PEER_COUNT=''
-MEMBERS='' KEYS='' L1_RPC='' NODE_ENV_FILE=''
+MEMBERS='' KEYS='' L1_RPC='' NODE_ENV_FILE='' BATCHER_COMMAND='' BATCHER_ENV_FILE='' batcher_variables=''
 INVITED='' TLS_CA='' TLS_CERT='' TLS_KEY='' RPC_SECRET='' SHA256='' # from an invitation
 mode='' join='' deb='' rpm='' yes=0 force=0 upgrade=0 keep=0 may_restart=1 wait_s=60 plan='' is_brief=0 settings='' node_variables=''
 NEWLINE='
@@ -32,7 +32,7 @@ logical_lines() {
         function is_hook(line) { return line ~ /^SET[ \t]*=[ \t]*hook\./ } # A hook is a shell command.
         function is_next_entry(line) {
             if (!is_hook(held) && held !~ /[=\/ "\047](env|sh|bash)[ \t]/) return line ~ /^[A-Z][A-Z0-9_]*[ \t]*=/
-            return line ~ /^(SET|ID|KEYS|MEMBERS|JOIN|BOOTSTRAP|NODE_COMMAND|NODE_ENV_FILE|(NODE|EXECUTION|L1)_RPC|RPC_PORT|CONSENSUS_(ADDR|PORT)|MIN_PEER_COUNT)[ \t]*=/
+            return line ~ /^(SET|ID|KEYS|MEMBERS|JOIN|BOOTSTRAP|(NODE|BATCHER)_(COMMAND|ENV_FILE)|(NODE|EXECUTION|L1)_RPC|RPC_PORT|CONSENSUS_(ADDR|PORT)|MIN_PEER_COUNT)[ \t]*=/
         }
         function strip_comment(line,   i, c, quote, comment) {
             comment = is_hook(line) ? "^[ \t]#" : "^[ \t][#;]"
@@ -102,11 +102,12 @@ split_entry() {
     name=${name%"${name##*[![:blank:]]}"} value=${value#"${value%%[![:blank:]]*}"}
     case $value in \"*\"*\"|\'*\'*\') ;; \"*\"|\'*\') value=${value#?} value=${value%?} ;; esac
 }
-add_node_variable() { # add_node_variable NAME VALUE
+add_variable() { # add_variable NAME VALUE
     case $1=$2 in
-        *_NODE_P2P_SEQUENCER_KEY=?*) printf '%s\n' "$2" | grep -Eqx '(0x)?[0-9a-fA-F]{64}' || refuse_value "$2" "$1 must be 64 hex digits" ;;
+        *_NODE_P2P_SEQUENCER_KEY=?*|OP_BATCHER_PRIVATE_KEY=?*)
+            printf '%s\n' "$2" | grep -Eqx '(0x)?[0-9a-fA-F]{64}' || refuse_value "$2" "$1 must be 64 hex digits" ;;
     esac
-    node_variables=$node_variables$1=$2$NEWLINE
+    if is_batcher_variable "$1"; then batcher_variables=$batcher_variables$1=$2$NEWLINE; else node_variables=$node_variables$1=$2$NEWLINE; fi
 }
 has_public_mode() { case $(stat -Lc %A "$1" 2> /dev/null) in -??????r??) ;; *) false ;; esac; }
 # For a secret file that no other program depends on.
@@ -117,23 +118,21 @@ tighten() {
 }
 # Whether a file has a key, or a URL with a password or an API key. It agrees with deploying/secret_files.py.
 has_secrets() {
-    [ -f "$1" ] && grep -aqiE '^[^#]*((sequencer[._]key|priv[._]raw|[._]header|secret[._-]encoded|tls_key|rpc_secret)[ =]+[^ ]|://[^/ ]*:[^/ ]*@|://[^ ]*[/=][[:alnum:]_-]{20})' "$1"
+    [ -f "$1" ] && grep -aqiE '^[^#]*((sequencer[._]key|private[_-]key|mnemonic|priv[._]raw|[._]header|secret[._-]encoded|tls_key|rpc_secret)[ =]+[^ ]|://[^/ ]*:[^/ ]*@|://[^ ]*[/=][[:alnum:]_-]{20})' "$1"
 }
-read_node_env_file() {
-    if [ ! -r "$NODE_ENV_FILE" ] || [ -d "$NODE_ENV_FILE" ]; then
-        refuse_value "$NODE_ENV_FILE" "--node-env-file $(shown "$NODE_ENV_FILE") cannot be read"
-    fi
-    tighten "$NODE_ENV_FILE"
-    (umask 077 && logical_lines --node-env-file < "$NODE_ENV_FILE" > "$work/variables")
+read_env_file() { # read_env_file node|batcher FILE EXAMPLE
+    if [ ! -r "$2" ] || [ -d "$2" ]; then refuse_value "$2" "--$1-env-file $(shown "$2") cannot be read"; fi
+    tighten "$2"
+    (umask 077 && logical_lines "--$1-env-file" < "$2" > "$work/variables")
     while read -r number line; do
         split_entry "${line#export[[:blank:]]}"
-        is_node_variable "$name" ||
-            die "line $number of --node-env-file is not a variable of op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY"
-        add_node_variable "$name" "$value"
+        "is_$1_variable" "$name" || die "line $number of --$1-env-file is not a variable of op-$1, such as $3=KEY"
+        add_variable "$name" "$value"
     done < "$work/variables"
 }
 add_setting() {
     ! is_node_variable "${1%%=*}" || die "${1%%=*} is not a flag of op-conductor: put it in the file of --node-env-file (NODE_ENV_FILE)"
+    ! is_batcher_variable "${1%%=*}" || die "${1%%=*} is not a flag of op-conductor: put it in the file of --batcher-env-file (BATCHER_ENV_FILE)"
     case ${1%%=*} in
         "$1"|''|[!a-z]*|*[!a-z0-9.-]*) refuse_value "${1%%=*}" "write --set as FLAG=VALUE, for example --set metrics.enabled=true" ;;
     esac
@@ -151,7 +150,7 @@ read_answers() {
     (umask 077 && logical_lines 'the answers' > "$work/answers")
     while read -r number line; do
         split_entry "$line"
-        if is_node_variable "$name"; then add_node_variable "$name" "$value"; continue; fi
+        if is_client_variable "$name"; then add_variable "$name" "$value"; continue; fi
         case $name in
             BOOTSTRAP) case $(lower_case "$value") in
                 true) set_mode bootstrap ;;
@@ -160,7 +159,7 @@ read_answers() {
             esac ;;
             JOIN) set_mode join; join=$value ;;
             SET) add_setting "$value" ;;
-            INVITED|TLS_CA|TLS_CERT|TLS_KEY|RPC_SECRET|SHA256|MEMBERS|KEYS|ID|CONSENSUS_ADDR|CONSENSUS_PORT|RPC_PORT|NODE_RPC|EXECUTION_RPC|NODE_COMMAND|NODE_ENV_FILE|L1_RPC|MIN_PEER_COUNT)
+            INVITED|TLS_CA|TLS_CERT|TLS_KEY|RPC_SECRET|SHA256|MEMBERS|KEYS|ID|CONSENSUS_ADDR|CONSENSUS_PORT|RPC_PORT|NODE_RPC|EXECUTION_RPC|NODE_COMMAND|NODE_ENV_FILE|BATCHER_COMMAND|BATCHER_ENV_FILE|L1_RPC|MIN_PEER_COUNT)
                 # A flag on the command line wins, wherever it stands.
                 eval "[ -n \"\$$name\" ] || $name=\$value" ;;
             export\ *) die "line $number of the answers begins with \"export\": remove this word" ;;
@@ -199,6 +198,7 @@ check_options_agree() {
     agree node-rpc "$NODE_RPC" node.rpc
     agree execution-rpc "$EXECUTION_RPC" execution.rpc
     agree node-command "$NODE_COMMAND" node.command
+    agree batcher-command "$BATCHER_COMMAND" batcher.command
     agree l1-rpc "$L1_RPC" l1.rpc
     agree min-peer-count "$MIN_PEER_COUNT" healthcheck.min-peer-count
     [ $force -eq 0 ] || [ "$mode" = uninstall ] || die "--force needs --uninstall"
@@ -221,6 +221,8 @@ read_arguments() {
             --execution-rpc) need "$@"; EXECUTION_RPC=$2; shift ;;
             --node-command) need "$@"; NODE_COMMAND=$(printf '%s\n' "$2" | tidy); shift ;;
             --node-env-file) need "$@"; NODE_ENV_FILE=$2; shift ;;
+            --batcher-command) need "$@"; BATCHER_COMMAND=$(printf '%s\n' "$2" | tidy); shift ;;
+            --batcher-env-file) need "$@"; BATCHER_ENV_FILE=$2; shift ;;
             --l1-rpc) need "$@"; L1_RPC=$2; shift ;;
             --min-peer-count) need "$@"; MIN_PEER_COUNT=$2; shift ;;
             --set) need "$@"; add_setting "$2"; shift ;;
@@ -246,12 +248,16 @@ read_arguments() {
     case "$NODE_COMMAND $settings" in *-p2p.sequencer.key[\ =]*|*-p2p.priv.raw[\ =]*)
         die "every user can read a key on this command line, and sudo logs it. Replace that key, and put it in the file of --node-env-file, in a line like OP_NODE_P2P_SEQUENCER_KEY=KEY" ;;
     esac
+    case "$BATCHER_COMMAND $settings" in *-private-key[\ =]*|*-mnemonic[\ =]*)
+        die "every user can read a key on this command line, and sudo logs it. Replace that key, and put it in the file of --batcher-env-file, in a line like OP_BATCHER_PRIVATE_KEY=KEY" ;;
+    esac
     if [ -n "$answers" ]; then
         if [ ! -r "$answers" ] || [ -d "$answers" ]; then refuse_value "$answers" "--answers $answers cannot be read"; fi
         ! has_secrets "$answers" || tighten "$answers"
         read_answers < "$answers"
     fi
-    [ -z "$NODE_ENV_FILE" ] || read_node_env_file
+    [ -z "$NODE_ENV_FILE" ] || read_env_file node "$NODE_ENV_FILE" OP_NODE_P2P_SEQUENCER_KEY
+    [ -z "$BATCHER_ENV_FILE" ] || read_env_file batcher "$BATCHER_ENV_FILE" OP_BATCHER_PRIVATE_KEY
     [ -z "$MEMBERS" ] || set_mode members
     [ -z "$KEYS" ] || [ -n "$MEMBERS" ] || die "--keys needs --members"
     warn_of_path --keys "$KEYS" # A missing directory is created, with new keys.

@@ -12,10 +12,12 @@ draft_file() {
     (umask 077 && cat "$2" > "$draft/$1")
     drafted=$1$NEWLINE$drafted # the configuration comes last, after the files that it names
 }
+# These are deleted and not emptied. A client would take an empty variable for a value, and 0.6.0 knows no op-batcher.
+must_be_deleted() { case $1 in BATCHER_*) ;; *) is_client_variable "$1" ;; esac; }
 set_option() {
     # If it is set already, its line may be written in another way, or go on in the next one.
     [ "$(find_entry "$draft_env" "$1")" != "=$2" ] || return 0
-    if [ -z "$2" ] && is_node_variable "$1"; then delete_entry "$draft_env" "$1"; else write_entry "$draft_env" "$1" "$2"; fi
+    if [ -z "$2" ] && must_be_deleted "$1"; then delete_entry "$draft_env" "$1"; else write_entry "$draft_env" "$1" "$2"; fi
     case " $set_names " in *" $1 "*) ;; *) set_names="$set_names $1" ;; esac
 }
 set_default() { [ -n "$(read_entry "$draft_env" "$1")" ] || set_option "$1" "$2"; }
@@ -34,6 +36,7 @@ draft_settings() {
     set_default HEALTHCHECK_UNSAFE_INTERVAL 10
     set_option HEALTHCHECK_MIN_PEER_COUNT "$MIN_PEER_COUNT"
     [ -z "$NODE_COMMAND" ] || set_option NODE_COMMAND "$NODE_COMMAND"
+    [ -z "$BATCHER_COMMAND" ] || set_option BATCHER_COMMAND "$BATCHER_COMMAND"
     [ -z "$L1_RPC" ] || set_option L1_RPC "$L1_RPC"
     [ "$mode" != bootstrap ] || set_option RAFT_BOOTSTRAP true
     ! becomes_replica || forget_sequencer_settings
@@ -42,13 +45,23 @@ draft_settings() {
         set_option CONSENSUS_ADVERTISED "$entry"
     fi
     draft_keys
-    rest=$settings$node_variables
+    rest=$settings$node_variables$batcher_variables
     while [ -n "$rest" ]; do
         line=${rest%%"$NEWLINE"*} rest=${rest#*"$NEWLINE"}
         set_option "$(env_name "${line%%=*}")" "${line#*=}"
     done
     if is_given raft.witness && is_true "$(wanted raft.witness)"; then delete_node_variables 'P2P_SEQUENCER_KEY$'; fi
+    ! stops_being_candidate || forget_batcher_settings
     is_given rpc.addr || draft_rpc_address
+}
+stops_being_candidate() {
+    [ -n "$(configured BATCHER_COMMAND)" ] || return
+    [ -z "$(read_entry "$draft_env" BATCHER_COMMAND)" ] || { [ -z "$BATCHER_COMMAND" ] && is_true "$(wanted raft.witness)"; }
+}
+forget_batcher_settings() {
+    set_option BATCHER_COMMAND ''
+    set_option BATCHER_USER ''
+    for name in $(with_entry "$draft_env" '' 'for (key in values) if (key ~ /^OP_BATCHER_/) print key'); do set_option "$name" ''; done
 }
 # The conductor takes an address as the operator's consent to callers without a token. So the installer's own choice
 # of one for IPv6 comes and goes with the tokens.
@@ -124,7 +137,7 @@ show_draft() {
     for name in $set_names; do
         value=$(find_entry "$draft_env" "$name")
         [ "$value" != "$(find_entry "$env_file" "$name")" ] || continue # A later setting has restored the value.
-        if is_node_variable "$name"; then value=${value:+(hidden)}; else value=$(shown "${value#=}"); fi
+        if is_client_variable "$name"; then value=${value:+(hidden)}; else value=$(shown "${value#=}"); fi
         printf 'would set: %s=%s\n' "$(whole_name "$name")" "$value"
         plan_step set "$(whole_name "$name")"
     done

@@ -3,8 +3,10 @@
 # cannot use: they also run where no release is installed, or only an earlier one.
 
 is_node_variable() { case $1 in *[!A-Z0-9_]*) false ;; OP_NODE_?*|KONA_NODE_?*|BASE_NODE_?*) ;; *) false ;; esac; }
-# Below, a NAME is a variable of op-node, or one of the conductor without its prefix.
-whole_name() { if is_node_variable "$1"; then echo "$1"; else echo "OP_CONDUCTOR_$1"; fi; }
+is_batcher_variable() { case $1 in *[!A-Z0-9_]*) false ;; OP_BATCHER_?*) ;; *) false ;; esac; }
+is_client_variable() { is_node_variable "$1" || is_batcher_variable "$1"; }
+# Below, a NAME is a variable of op-node or op-batcher, or one of the conductor without its prefix.
+whole_name() { if is_client_variable "$1"; then echo "$1"; else echo "OP_CONDUCTOR_$1"; fi; }
 
 # with_entry FILE NAME ACTION: the action, in awk, has the file as `text`, and NAME's last value as `found`. Its entry
 # stands from `from` to before `to`; `from` is 0 if there is none. `values` has all entries by their whole names.

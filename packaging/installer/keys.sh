@@ -136,6 +136,8 @@ is_public() {
 }
 list_secret_files() {
     for name in RPC_JWT_SECRET ENGINE_JWT_SECRET CONSENSUS_TLS_KEY RPC_TLS_KEY; do read_entry "$draft_env" $name; done
+    read_entry "$draft_env" OP_BATCHER_SIGNER_TLS_KEY
+    read_entry "$draft_env" BATCHER_COMMAND | grep -oE -- "-signer\.tls\.key[= ]+[\"']?/[^ \"']+" | sed 's|^[^/]*||'
     [ -n "$(read_entry "$draft_env" NODE_COMMAND)" ] || return 0
     for name in L2_ENGINE_AUTH P2P_PRIV_PATH SIGNER_TLS_KEY; do read_entry "$draft_env" OP_NODE_$name; done
     read_entry "$draft_env" NODE_COMMAND |

@@ -157,6 +157,12 @@ check_answers() {
     if [ -z "$NODE_COMMAND" ] && printf '%s' "$node_variables" | grep -q '=.'; then
         die "op-node's variables need a managed op-node: give --node-command (NODE_COMMAND), or leave them out"
     fi
+    case $BATCHER_COMMAND in
+        /home/*|/root/*|/tmp/*) die "--batcher-command: the service cannot read /home, /root and /tmp; install op-batcher in /usr/local/bin" ;;
+    esac
+    if [ -z "$BATCHER_COMMAND$(wanted batcher.command)" ] && printf '%s' "$batcher_variables" | grep -q '=.'; then
+        die "op-batcher's variables need a managed op-batcher: give --batcher-command (BATCHER_COMMAND), or leave them out"
+    fi
     warn_of_path --join "${join##*@}" # A member does not use the address, so even a wrong one is no error here.
     join=${join%/}
     case $join in

@@ -91,6 +91,7 @@ uninstall() {
     [ $dry -eq 0 ] || return 0
     say "op-conductor is removed. Kept: the Raft log in $state_dir, and $etc"
     [ -z "$(configured NODE_COMMAND)" ] || say "$env_file still holds op-node's secrets, such as the sequencer key"
+    [ -z "$(configured BATCHER_COMMAND)" ] || say "$env_file still holds op-batcher's variables, such as its key"
     [ -n "$name" ] && [ "$part:$voters" != leader:1 ] || return 0
     say "if another node still lists $name, run there: sudo conductorctl remove $name. If that lacks a quorum, first install op-conductor here again"
 }

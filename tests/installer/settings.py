@@ -182,6 +182,27 @@ def node_variables(file):
     FILE.write_text(before)
 
 
+def batcher(file):
+    command = "/bin/true --data-availability-type=blobs"
+    file.write_text(f"OP_BATCHER_PRIVATE_KEY=0x{KEY}\n")
+    refused("need a managed op-batcher", "--batcher-env-file", file)
+    refused("is not a variable of op-node", "--node-env-file", file)
+    refused("every user can read a key", "--batcher-command", f"/bin/true --private-key={KEY}")
+    refused("put it in the file of --batcher-env-file", "--set", f"OP_BATCHER_PRIVATE_KEY={KEY}")
+    flags = ("--batcher-command", command, "--batcher-env-file", file, "--l1-rpc", "http://127.0.0.1:1")
+    assert "would set: OP_BATCHER_PRIVATE_KEY=(hidden)" in install("--dry-run", *flags)
+    for leaving in (("--set", "batcher.command="), ("--set", "raft.witness=true", "--set", "node.command=")):
+        before = FILE.read_bytes()
+        install(*flags)
+        assert f"OP_BATCHER_PRIVATE_KEY=0x{KEY}\n" in FILE.read_text() and mode(FILE) == 0o600
+        install(*leaving)
+        assert "\nOP_BATCHER_" not in FILE.read_text() and "\nOP_CONDUCTOR_BATCHER_COMMAND" not in FILE.read_text()
+        assert "would set" not in install("--dry-run", *leaving)
+        FILE.write_bytes(before)
+    file.write_text(f"OP_BATCHER_PRIVATE_KEY={KEY[:-1]}\n")
+    refused("must be 64 hex digits", *flags)
+
+
 def replica(file):
     """The machine is set up as a sequencer, with a list of members."""
     before, role = FILE.read_text(), ("--set", "raft.replica=true")
@@ -258,6 +279,7 @@ def test_settings(bin_dir, tmp_path):
     mistakes()
     forms(tmp_path)
     node_variables(tmp_path / "op-node.env")
+    batcher(tmp_path / "op-batcher.env")
     replica(tmp_path / "op-node.env")
     secret_files(tmp_path)
     without_tokens()
