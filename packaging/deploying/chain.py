@@ -144,7 +144,8 @@ def to_chain(source: str, config: Config) -> Chain:
 def check_files_exist(remote: Remote, host: Host) -> None:
     """Checks what the new settings expect to find on the host."""
     command = host.node_command if host.is_new or "OP_CONDUCTOR_NODE_COMMAND" in host.plan.variables else ""
-    programs = [word for word in [*shlex.split(command)[:1], *host.own_programs]
+    batcher = host.filled.get("BATCHER_COMMAND", "")
+    programs = [word for word in [*shlex.split(command)[:1], *shlex.split(batcher)[:1], *host.own_programs]
                 if word not in host.files and (word.startswith("/") or "/" not in word)]
     files = [path for path in FILE_FLAG.findall(command) if path not in host.files]
     answers = dict(zip([*programs, *files], remote.ask(host, [

@@ -10,7 +10,7 @@ import shutil
 import time
 from typing import Iterator
 
-from deploying import clients, peers, phases, reports, rotation
+from deploying import batcher, clients, outside_files, peers, phases, reports, rotation
 from deploying.chain import check_chain
 from deploying.files import (NEW_SEED, SEED, USED, check_keys_fit, describe_differing_keys, end_last_line,
                              prepare_keys, read_seed, write_private)
@@ -18,7 +18,7 @@ from deploying.hosts import Host, check_left_overs, read_env_files, read_hosts
 from deploying.job import Job
 from deploying.locks import holding_locks
 from deploying.output import say, show
-from deploying.phases import look, outcome, plan, schedule, single_sequencer
+from deploying.phases import former_candidates, look, outcome, plan, schedule, single_sequencer
 from deploying.remote import Remote
 from deploying.syntax import Failure
 
@@ -52,6 +52,7 @@ def read_list(options: Options) -> list[Host]:
     hosts = read_hosts(options.path)
     for host in hosts:
         read_env_files(host)
+    batcher.read_settings(hosts)
     return hosts
 
 
@@ -105,7 +106,9 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_ro
         plan.accept_undo(job, earlier.undone, options.force, options.may_downgrade)
         check_keys_are_unused(keys, job)
     plan.show_plans(job, options.is_dry_run)
+    former_candidates.delete_keys(job, earlier.removed, options.is_dry_run)
     if options.is_dry_run:
+        outside_files.update_all(options.path, job.hosts + job.replicas, is_dry_run=True)
         outcome.warn_of_skipped_replicas(job)
         return
     save_keys(job, keys, client_secrets.seed)
@@ -116,7 +119,8 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_ro
         phases.change_hosts(job)
     finally:  # A run can fail after every host has got the forks, and the next run then finds no change.
         mark_keys_as_used(keys, job)
-        if fork_changes:
+        outside_files.update_all(options.path, job.hosts + job.replicas, is_dry_run=False)
+        if fork_changes and not reports.manages_batcher(job.hosts + job.replicas):
             say("warning: restart op-batcher before the fork, once every sequencer has the new times. It reads the "
                 "forks only at its start, and cannot post the blocks of one that it does not know")
 

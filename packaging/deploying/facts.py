@@ -31,6 +31,7 @@ class Server:
     address: str
     is_voter: bool
     is_replica: bool
+    is_witness: bool
     is_reachable: bool
     sequences: bool
     disk_ms: int
@@ -38,6 +39,21 @@ class Server:
     gossip: str  # Empty if its release does not report that.
     published_nothing: bool
     version: str  # Empty if it has not connected, or if its release does not report that.
+
+
+@dataclasses.dataclass
+class BatcherMember:
+    fitness: str
+    process: str
+    uptime_s: int
+    failure: str
+
+
+@dataclasses.dataclass
+class Batcher:
+    holder: str = ""  # Empty unless the cluster runs op-batcher.
+    state: str = ""
+    members: dict[str, BatcherMember] = dataclasses.field(default_factory=dict)
 
 
 @dataclasses.dataclass
@@ -73,6 +89,7 @@ class Status:
     certificate_expires_s: int = 0
     awaited_member: str = ""  # It must fetch the payloads of unsafe blocks before maintenance goes on.
     awaited_payloads: int = 0
+    batcher: Batcher = dataclasses.field(default_factory=Batcher)
 
 
 @dataclasses.dataclass
@@ -93,6 +110,9 @@ class Facts:
     key_digests: dict[str, str] = dataclasses.field(default_factory=dict)  # by the names in KEY_FILES
     has_node_command: bool = False
     node_user: str = ""
+    has_batcher_command: bool = False
+    batcher_user: str = ""
+    batcher_variables: list[str] = dataclasses.field(default_factory=list)  # only their names
     # These four have only the words that decide the forks.
     node_words: str = ""
     node_variables: dict[str, str] = dataclasses.field(default_factory=dict)
@@ -132,9 +152,16 @@ def parse_server(server: dict[str, Any]) -> Server:
     failover = report.get("failover") or {}
     return Server(name=server["id"], address=server["addr"], is_voter=server["suffrage"] == VOTER,
                   is_replica=bool(server.get("replica")), is_reachable=bool(server.get("reachable", is_heard)),
+                  is_witness=report.get("ready_reason") == "witness",
                   sequences=bool(report.get("sequencing")), disk_ms=report.get("disk_ms") or 0,
                   log_lag_ms=server.get("log_lag_ms") or 0, gossip=failover.get("gossip", ""),
                   published_nothing=bool(failover.get("unpublished")), version=server.get("version", ""))
+
+
+def parse_batcher(batcher: dict[str, Any]) -> Batcher:
+    return Batcher(batcher.get("holder", ""), batcher.get("state", ""), {
+        member["id"]: BatcherMember(member["fitness"], member["process"], member["uptime_s"] or 0, member["failure"])
+        for member in batcher.get("members", [])})
 
 
 def parse_status(status: dict[str, Any]) -> Status:
@@ -163,7 +190,8 @@ def parse_status(status: dict[str, Any]) -> Status:
         rollups_differ=bool(status.get("rollup_differences")),
         certificate_expires_s=status.get("certificate_expires_s") or 0,
         awaited_member=inner("kept", "awaited_member") or "",
-        awaited_payloads=(inner("kept", "awaited") or {}).get("count", 0))
+        awaited_payloads=(inner("kept", "awaited") or {}).get("count", 0),
+        batcher=parse_batcher(status.get("batcher") or {}))
 
 
 def parse_object(text: str) -> dict[str, Any]:
@@ -189,6 +217,8 @@ def parse_survey(said: str) -> Facts:
         is_replica=is_true(text("replica")), is_witness=is_true(text("witness")), has_storage="storage" in lines,
         has_joined="joined" in lines, key_digests={name: lines[name] for name in KEY_FILES if name in lines},
         has_node_command="node_command" in lines, node_user=text("node_user"), node_words=text("node_words"),
+        has_batcher_command="batcher_command" in lines, batcher_user=text("batcher_user"),
+        batcher_variables=text("batcher_variables").split(),
         node_variables=dict(entry.partition("=")[::2] for entry in text("node_variables").split()),
         execution_words=text("execution_words"), init_words=text("init_words"), files=text("files").split(),
         used_files=text("used_files").split(), service_digest=text("service"),

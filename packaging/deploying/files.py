@@ -61,6 +61,9 @@ class Release:
         """A rollback may use the installer of 0.2.0, which knows neither --no-restart nor op-node's variables."""
         return not self.installer_knows(host, "--no-restart")
 
+    def knows_batcher(self, host: Host) -> bool:
+        return self.installer_knows(host, "--batcher-command")
+
     def identify(self, host: Host) -> str:
         """Returns a text that differs between any two builds which the host could get."""
         return hashlib.sha256((self.package_for(host) or self.archive_for(host) / LIST_FILE).read_bytes()).hexdigest()

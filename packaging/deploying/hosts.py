@@ -13,15 +13,19 @@ from deploying.syntax import HOOK, Failure, find_mistake, read_lines, split_entr
 
 # The installer's answers, and the flag that each of them sets.
 ANSWERS = {"NODE_COMMAND": "node.command", "NODE_RPC": "node.rpc", "EXECUTION_RPC": "execution.rpc", "L1_RPC": "l1.rpc",
-           "RPC_PORT": "rpc.port", "CONSENSUS_ADDR": "consensus.addr", "MIN_PEER_COUNT": "healthcheck.min-peer-count"}
+           "RPC_PORT": "rpc.port", "CONSENSUS_ADDR": "consensus.addr", "MIN_PEER_COUNT": "healthcheck.min-peer-count",
+           "BATCHER_COMMAND": "batcher.command"}
 EXECUTION_SETTINGS = ("EXECUTION_COMMAND", "EXECUTION_INIT")
 # These describe a single sequencer that runs in units of its own.
 OLD_SETTINGS = ("OLD_UNITS", "OLD_DATA", "OLD_NODE_RPC", "OLD_EXECUTION_RPC")
+COMMON_SETTINGS = ("KEYS", "SSH_OPTIONS", "PROXY_BIND")  # These cannot appear in a host's section.
 # deploy fills these in. ${name} belongs to a shell.
 PLACEHOLDER = re.compile(r"(?<![${])\{(?:(?P<kind>file|template):(?P<path>[^{}]+)|[a-z][a-z0-9_-]*(?::[^{}]*)?)\}")
 # The operator must replace these. PEERS and FLAGS come from the examples of cluster.ini and of the manual.
 LEFT_OVER = re.compile(r"<[A-Za-z][\w.-]*>|<[A-Z][A-Z0-9_ -]*>|(?<=[= ])(?:PEERS|FLAGS)(?![^\s,])")
 NODE_PREFIXES = ("OP_NODE_", "KONA_NODE_", "BASE_NODE_")
+BATCHER_PREFIX = "OP_BATCHER_"
+ENV_FILES = ("NODE_ENV_FILE", "BATCHER_ENV_FILE")
 ROLES = ("sequencer", "witness", "standby", "replica")
 ROLE_FLAGS = {"witness": "raft.witness", "replica": "raft.replica"}
 VOTER_FLAGS = ("raft.bootstrap", "raft.initial-members", "raft.optional-members")
@@ -51,6 +55,8 @@ class Host:
     facts: Facts = dataclasses.field(default_factory=Facts)
     variables: dict[str, str] = dataclasses.field(default_factory=dict, repr=False)  # of a managed op-node
     env_files: list[pathlib.Path] = dataclasses.field(default_factory=list)
+    batcher_variables: dict[str, str] = dataclasses.field(default_factory=dict, repr=False)
+    batcher_files: list[pathlib.Path] = dataclasses.field(default_factory=list)  # from BATCHER_ENV_FILE
     ssh_error: str = ""  # If set, the host has no facts, and is skipped for the rest of the run.
     plan: Plan = dataclasses.field(default_factory=Plan)
     needs_restart: bool = True
@@ -97,6 +103,11 @@ class Host:
     def node_command(self) -> str:
         command = self.setting("node.command")
         return self.filled.get("NODE_COMMAND", "") if command is None else command
+
+    @property
+    def is_candidate(self) -> bool:
+        """Whether the list gives it op-batcher."""
+        return bool(self.values.get("BATCHER_COMMAND"))
 
     @property
     def missing_files(self) -> list[str]:
@@ -186,8 +197,8 @@ def read_sections(path: pathlib.Path) -> list[Host]:
     for where, line in read_lines(path):
         section = sections[-1]
         name, value = split_entry(line)
-        known = {*ANSWERS, *EXECUTION_SETTINGS, "NODE_ENV_FILE",
-                 *(("ADDRESS", "SSH", "ROLE", *OLD_SETTINGS) if section.name else ("KEYS", "SSH_OPTIONS"))}
+        known = {*ANSWERS, *EXECUTION_SETTINGS, *ENV_FILES,
+                 *(("ADDRESS", "SSH", "ROLE", *OLD_SETTINGS) if section.name else COMMON_SETTINGS)}
         if heading := re.fullmatch(r"\[\s*([^\s@/=,\]]+)\s*\]([#;].*)?", line):
             if any(other.name == heading[1] for other in sections):
                 raise Failure(f"{where}: {heading[1]} is listed twice")
@@ -199,18 +210,21 @@ def read_sections(path: pathlib.Path) -> list[Host]:
                           "Does the line before it lack a backslash?")
         elif name == "SET":
             section.settings.append(value)
-        elif name in section.variables or (name in section.values and name != "NODE_ENV_FILE"):
+        elif name in {*section.variables, *section.batcher_variables, *section.values} - {*ENV_FILES}:
             raise Failure(f"{where}: {name} is given twice")
         elif name.startswith(NODE_PREFIXES):
             section.variables[name] = value
+        elif name.startswith(BATCHER_PREFIX):
+            section.batcher_variables[name] = value
         elif name not in known:
             raise Failure(f"{where}: {name} is unknown in this place (see cluster.ini of the archive)")
-        elif name == "NODE_ENV_FILE" and re.search(r"[0-9a-fA-F]{56}", value):
-            raise Failure(f"{where}: NODE_ENV_FILE takes the name of a file, not the key itself")
+        elif name in ENV_FILES and re.search(r"[0-9a-fA-F]{56}", value):
+            raise Failure(f"{where}: {name} takes the name of a file, not the key itself")
         else:
             section.values[name] = value
-            if name == "NODE_ENV_FILE" and value:
-                section.env_files.append(path.parent / os.path.expanduser(value))
+            if name in ENV_FILES and value:
+                files = section.env_files if name == "NODE_ENV_FILE" else section.batcher_files
+                files.append(path.parent / os.path.expanduser(value))
     return sections
 
 
@@ -284,6 +298,25 @@ def make_replica(host: Host, common: Host, own: Host) -> None:
     host.variables, host.env_files = dict(own.variables), own.env_files
 
 
+def inherit_batcher(host: Host, common: Host, own: Host, is_listed: bool) -> None:
+    """Only a candidate gets the key. is_listed says whether any section has a line BATCHER_COMMAND."""
+    has_own = bool(own.batcher_files or any(own.batcher_variables.values()))
+    if host.setting("batcher.command") is not None:
+        raise Failure(f"{host.name} has SET=batcher.command: write BATCHER_COMMAND instead")
+    if host.role == "witness" and (own.is_candidate or has_own):
+        raise Failure(f"{host.name} is a witness, which has no blocks for op-batcher: remove BATCHER_COMMAND, "
+                      "BATCHER_ENV_FILE and op-batcher's variables from its section")
+    if is_listed:
+        inherited = "" if host.role in ("witness", "replica") else common.values.get("BATCHER_COMMAND", "")
+        host.values["BATCHER_COMMAND"] = own.values.get("BATCHER_COMMAND", inherited)
+    if host.is_candidate:
+        host.batcher_variables = {**common.batcher_variables, **own.batcher_variables}
+        host.batcher_files = common.batcher_files + own.batcher_files if host.values.get("BATCHER_ENV_FILE") else []
+    elif "BATCHER_COMMAND" not in own.values and (
+            has_own or (not is_listed and (common.batcher_files or common.batcher_variables))):
+        raise Failure(f"{host.name} has BATCHER_ENV_FILE or a variable of op-batcher, but no BATCHER_COMMAND")
+
+
 def check_replica_secrets(host: Host) -> None:
     """The installer's check would come too late, because even a dry run sends the settings to the host."""
     texts = [host.values["NODE_COMMAND"], *(text for text in host.settings if text.startswith("node.command=")),
@@ -339,6 +372,8 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
     if len(sections) > MAX_MEMBERS:
         raise Failure(f"{path} lists {len(sections)} hosts, but a cluster has at most {MAX_MEMBERS} members, "
                       "including its replicas")
+    if not re.fullmatch(r"([\w.*:\[\]-]*:\d{1,5})?", common.values.get("PROXY_BIND", "")):
+        raise Failure(f"PROXY_BIND in {path} must be ADDRESS:PORT, or :PORT for all addresses")
     hosts: list[Host] = []
     for own in sections:
         host = Host(own.name, {**common.values, **own.values}, common.settings + own.settings,
@@ -350,6 +385,7 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
             raise Failure(f"two hosts have the address {host.address}")
         check_contradictions(host, common, own)
         check_old_units(host)
+        inherit_batcher(host, common, own, any("BATCHER_COMMAND" in each.values for each in (common, *sections)))
         if host.role == "witness":
             for name in ("NODE_COMMAND", *EXECUTION_SETTINGS):
                 host.values.pop(name, None)
@@ -364,20 +400,28 @@ def read_hosts(path: pathlib.Path) -> list[Host]:
     return hosts
 
 
-def read_env_files(host: Host) -> None:
-    listed, empty_files = set(host.variables), []
-    for path in host.env_files:
+def read_variables(paths: list[pathlib.Path], variables: dict[str, str], prefixes: tuple[str, ...],
+                   owner: str) -> list[str]:
+    """Adds the files' variables to those of the list. Returns the names of the files that have none."""
+    listed, empty_files = set(variables), []
+    for path in paths:
         lines = read_lines(path)
         empty_files += [] if lines else [path.name]
         for where, line in lines:
             name, value = split_entry(re.sub(r"^export\s+", "", line))
-            if not name.startswith(NODE_PREFIXES):
-                raise Failure(f"{where} is not a variable of op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY")
+            if not name.startswith(prefixes):
+                raise Failure(f"{where} is not a variable of {owner}")
             if re.fullmatch("<[A-Z0-9_]+>", value):
                 raise Failure(f"{where} still has the placeholder {value}: replace it with the real value")
             if name in listed:
                 raise Failure(f"{where}: {name} is also in the list of hosts: remove one of them")
-            host.variables[name] = value
+            variables[name] = value
+    return empty_files
+
+
+def read_env_files(host: Host) -> None:
+    empty_files = read_variables(host.env_files, host.variables, NODE_PREFIXES,
+                                 "op-node, such as OP_NODE_P2P_SEQUENCER_KEY=KEY")
     if host.role == "witness":  # An empty value deletes the variable, which a former sequencer still has.
         host.variables = dict.fromkeys(host.variables, "")
     elif host.role == "replica":

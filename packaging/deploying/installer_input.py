@@ -52,13 +52,14 @@ def gather_for_plan(host: Host, hosts: list[Host], keys: pathlib.Path | None) ->
 
 
 def write_answers(host: Host, hosts: list[Host], reload_only: bool, has_keys: bool) -> str:
-    answers = [*((name, value) for name, value in {**host.values, **host.filled}.items() if name in ANSWERS),
+    answers = [*((name, value) for name, value in {**host.values, **host.filled}.items()
+                 if name in ANSWERS and (value or name != "BATCHER_COMMAND")),  # Earlier installers refuse that name.
                *(("SET", setting) for setting in host.settings)]
     if reload_only:
         answers = [(name, value) for name, value in answers
                    if ANSWERS.get(name, value.partition("=")[0]) in host.facts.reloadable]
     else:
-        answers += host.variables.items()
+        answers += [*host.variables.items(), *host.batcher_variables.items()]
         if host.role == "replica":  # The installer takes only the address from this list.
             answers += [] if host.has_cluster else [("MEMBERS", f"{host.name}={host.address}")]
         elif host.needs_list:

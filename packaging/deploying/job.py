@@ -34,6 +34,7 @@ class Job:
     wait_s: int
     force: bool = False
     needs_canary: bool = True  # until a host that this run has changed has passed the test
+    needs_batcher_canary: bool = False  # until a changed op-batcher has run
     keys: pathlib.Path | None = None  # with a certificate for each new host
     had_leader: bool = False
     was_publishing: bool = False

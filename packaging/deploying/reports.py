@@ -20,6 +20,10 @@ def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
     programs = ["op-conductor"]
     if host.node_command or (host.status.manages_node and host.setting("node.command") is None):
         programs.append("op-node")
+    if host.filled.get("BATCHER_COMMAND") and not host.facts.has_batcher_command:
+        lines.append("would make it a candidate for op-batcher")
+    elif host.setting("batcher.command") == "":
+        lines.append("would delete op-batcher's command and key")
     if host.changes_service:
         lines.append("would write: /etc/systemd/system/op-execution.service")
     if host.restarts_service:
@@ -34,12 +38,23 @@ def describe_plan(host: Host, hosts: list[Host]) -> list[str]:
     return [*lines, "would reload, and restart nothing" if host.plan.variables else "would change nothing"]
 
 
-def describe_ports(host: Host) -> list[tuple[str, str]]:
+def find_candidates(hosts: list[Host]) -> list[Host]:
+    """A list that does not mention op-batcher leaves the candidates as they are."""
+    return [host for host in hosts if not host.keeps_units and
+            (host.is_candidate if "BATCHER_COMMAND" in host.values else host.facts.has_batcher_command)]
+
+
+def manages_batcher(hosts: list[Host]) -> bool:
+    return bool(find_candidates(hosts))
+
+
+def describe_ports(host: Host, has_own_batcher: bool) -> list[tuple[str, str]]:
     """Returns each port, and who must reach it."""
     is_replica, may_sequence = host.role == "replica", host.role in ("sequencer", "standby")
+    callers = ", op-batcher, load balancers" if has_own_batcher else ", load balancers"
     ports = [(host.address.rpartition(":")[2], "the other hosts"),
              (host.facts.running.get("rpc.port") or "8547",
-              f"the other hosts{', op-batcher, load balancers' * may_sequence} and operators")]
+              f"the other hosts{callers * may_sequence} and operators")]
     if is_true(host.facts.running.get("metrics.enabled")):
         ports.append((host.facts.running["metrics.port"], "Prometheus"))
     if peers.find_keyed([host], "NODE_COMMAND"):
@@ -51,7 +66,7 @@ def describe_ports(host: Host) -> list[tuple[str, str]]:
     return ports
 
 
-def describe_connections(hosts: list[Host], secrets: peers.Secrets) -> list[str]:
+def describe_own_batcher(hosts: list[Host]) -> list[str]:
     """It has no token, because this output often ends up in a log."""
     like = next(host for host in hosts if not host.ssh_error)
 
@@ -63,10 +78,20 @@ def describe_connections(hosts: list[Host], secrets: peers.Secrets) -> list[str]
 
     urls = ",".join(url(host) for host in hosts if host.role in ("sequencer", "standby"))
     of_token = " (sudo conductorctl token batcher prints TOKEN)" if "TOKEN" in urls else ""
-    lines = [f"op-batcher needs these flags{of_token}", f"    --rollup-rpc={urls}", f"    --l2-eth-rpc={urls}"]
-    if targets := [f"{host.network_name}:{known.facts.running.get('metrics.port')}" for host in hosts
-                   if is_true((known := like if host.ssh_error else host).facts.running.get("metrics.enabled"))]:
-        lines += ["Prometheus needs these targets", f"    {targets}"]
+    return [f"without a BATCHER_COMMAND, your own op-batcher needs these flags{of_token}",
+            f"    --rollup-rpc={urls}", f"    --l2-eth-rpc={urls}"]
+
+
+def describe_connections(hosts: list[Host], secrets: peers.Secrets) -> list[str]:
+    if candidates := [host.name for host in find_candidates(hosts)]:
+        lines = ["the cluster runs op-batcher on one of these hosts (sudo conductorctl batcher shows which)",
+                 f"    {', '.join(candidates)}"]
+    else:
+        lines = describe_own_batcher(hosts)
+    for old in (host for host in hosts if host.keeps_units):
+        if enodes := peers.list_execution_peers(secrets, old, hosts):
+            lines += [f"the old execution client of {old.name} needs these peers for its transaction pool",
+                      *(f"    {enode}" for enode in enodes)]
     replicas = [host for host in hosts if host.role == "replica"]
     if keyed := peers.find_keyed(replicas, "EXECUTION_COMMAND"):
         lines += ["your RPC nodes' execution clients need these peers",
@@ -77,7 +102,7 @@ def describe_connections(hosts: list[Host], secrets: peers.Secrets) -> list[str]
                     for address in secrets.addresses(host, "node"))]
     names: dict[tuple[str, str], list[str]] = {}
     for host in hosts:
-        for port in describe_ports(host):
+        for port in describe_ports(host, has_own_batcher=not candidates):
             names.setdefault(port, []).append(host.name)
     lines.append("open these TCP ports")
     lines += [f"    {port} on {'all hosts' if len(on) == len(hosts) else ', '.join(on)}: to {callers}"

@@ -103,7 +103,7 @@ def rotate_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
     roll_out(job, present, "accepts the new secret", lambda _, files: as_file(*files[SECRET].split(), new))
     roll_out(job, present, "signs with the new secret", lambda _, files: as_file(new, *files[SECRET].split()))
     write_private(keys / "jwt.hex", present[hosts[0]][SECRET])
-    say("old and new tokens work now. Give op-batcher, an unmanaged op-node and every other caller its new token, "
+    say("old and new tokens work now. Give an unmanaged op-batcher or op-node and every other caller its new token, "
         "which this prints on any host: sudo conductorctl token batcher|node|read|operate")
     say("then run this again with --revoke-old-secret. Until then, the old tokens stay valid")
 

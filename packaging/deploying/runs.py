@@ -1,6 +1,7 @@
 """The runs that a host remembers, and what a new run would undo. These functions do no I/O.
 
-A run is stored as one line of JSON: who, when, and a digest of each setting and file that it gave the host.
+A run is stored as one line of JSON: who, when, a digest of each setting and file that it gave the host, and the
+hosts that have op-batcher's key.
 """
 from __future__ import annotations
 
@@ -8,6 +9,7 @@ import dataclasses
 import hashlib
 import json
 import pathlib
+import re
 
 from deploying.hosts import ANSWERS, EXECUTION_SETTINGS, Host
 
@@ -23,10 +25,18 @@ class Operator:
         return f"{self.who} from {self.when}"
 
 
+@dataclasses.dataclass(frozen=True)
+class Candidate:
+    name: str
+    address: str
+    ssh: str
+
+
 @dataclasses.dataclass
 class Run:
     operator: Operator
     digests: dict[str, str]  # by the name that the operator knows, such as rollup.json or SET=rpc.port
+    candidates: list[Candidate] = dataclasses.field(default_factory=list)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -39,7 +49,7 @@ class Replacement:
 def describe_run(host: Host, hosts: list[Host], release: str, operator: Operator) -> Run:
     values = {name: value for name, value in host.values.items() if name in (*ANSWERS, *EXECUTION_SETTINGS)}
     values.update({f"SET={text.partition('=')[0]}": text for text in host.settings})
-    values.update(host.variables)
+    values.update({**host.variables, **host.batcher_variables})
     values.update({file.source.name: file.digest for file in host.files.values()
                    if isinstance(file.source, pathlib.Path)})
     values["the release of op-conductor"] = release
@@ -47,12 +57,20 @@ def describe_run(host: Host, hosts: list[Host], release: str, operator: Operator
     return Run(operator, {name: hashlib.sha256(value.encode()).hexdigest()[:16] for name, value in values.items()})
 
 
+def parse_candidate(name: str, address: str, ssh: str) -> Candidate:
+    """A host must not choose the options of the workstation's ssh, which can run commands."""
+    if not re.fullmatch(r"[\w\[][\w.:\[\]-]*", address):
+        raise ValueError("the address is invalid")
+    return Candidate(str(name), address, ssh if re.fullmatch(r"(-p ?\d+ )?\w[\w.:/@\[\]-]*", ssh) else "")
+
+
 def parse_runs(text: str) -> list[Run]:
     runs = []
     for line in text.splitlines():
         try:
             run = json.loads(line)
-            runs.append(Run(Operator(str(run["who"]), str(run["when"])), dict(run["digests"])))
+            runs.append(Run(Operator(str(run["who"]), str(run["when"])), dict(run["digests"]),
+                            [parse_candidate(*each) for each in run.get("candidates", [])]))
         except (KeyError, TypeError, ValueError):
             continue  # A damaged line must not keep deploy from repairing the host.
     return runs
@@ -62,7 +80,8 @@ def format_runs(earlier: list[Run], new: Run) -> str:
     """Of several equal runs in a row, only the first and the last are kept, so that they push no other run out."""
     if len(earlier) > 1 and earlier[-2].digests == earlier[-1].digests == new.digests:
         earlier = earlier[:-1]
-    return "".join(json.dumps({"who": run.operator.who, "when": run.operator.when, "digests": run.digests}) + "\n"
+    return "".join(json.dumps({"who": run.operator.who, "when": run.operator.when, "digests": run.digests,
+                               "candidates": [dataclasses.astuple(each) for each in run.candidates]}) + "\n"
                    for run in [*earlier, new][-KEPT_RUNS:])
 
 

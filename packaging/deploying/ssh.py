@@ -114,7 +114,8 @@ class Connections:
         self.is_interrupted = False  # This ends the calls of the other threads, which get no KeyboardInterrupt.
 
     def socket_of(self, host: Host) -> pathlib.Path:
-        return self.folder / hashlib.sha256(host.name.encode()).hexdigest()[:12]
+        """A replaced machine may have the name of its successor."""
+        return self.folder / hashlib.sha256(f"{host.name} {host.values.get('ADDRESS')}".encode()).hexdigest()[:12]
 
     def attempt(self, host: Host, call: Call) -> str:
         # The braces turn a script that arrives incomplete into a syntax error.

@@ -12,7 +12,7 @@ IN_ARCHIVE = pathlib.Path(__file__).resolve().parents[1] / "files/usr/share/doc/
 MANUAL = IN_ARCHIVE if IN_ARCHIVE.exists() else pathlib.Path(__file__).resolve().parents[2] / "docs"
 QUOTED = r"""\\.|"(?:\\.|[^"\\])*"|'[^']*'"""
 HOOK = r"SET\s*=\s*hook\."  # A hook is a shell command.
-OWN_ENTRY = (r"(SET|ID|ADDRESS|SSH|SSH_OPTIONS|ROLE|KEYS|MEMBERS|JOIN|BOOTSTRAP|NODE_COMMAND|NODE_ENV_FILE|"
+OWN_ENTRY = (r"(SET|ID|ADDRESS|SSH|SSH_OPTIONS|ROLE|KEYS|MEMBERS|JOIN|BOOTSTRAP|(NODE|BATCHER)_(COMMAND|ENV_FILE)|"
              r"(NODE|EXECUTION|L1)_RPC|RPC_PORT|CONSENSUS_(ADDR|PORT)|MIN_PEER_COUNT)[ \t]*=|\[[^ ]*\]([ \t]|$)")
 
 # The installer and op-conductor --check find these mistakes in the values that reach a host.
@@ -80,7 +80,7 @@ def read_lines(path: pathlib.Path) -> list[tuple[str, str]]:
 def split_entry(line: str) -> tuple[str, str]:
     """The name is empty unless the line is NAME=VALUE."""
     name, has_value, value = (part.strip() for part in line.partition("="))
-    if not has_value or not re.fullmatch(r"[A-Z0-9_]{1,40}|[A-Z]+_NODE_[A-Z0-9_]+", name):
+    if not has_value or not re.fullmatch(r"[A-Z0-9_]{1,40}|([A-Z]+_NODE|OP_BATCHER)_[A-Z0-9_]+", name):
         return "", ""
     return name, value[1:-1] if re.fullmatch(r""""[^"]*"|'[^']*'""", value) else value
 

@@ -31,9 +31,10 @@ def folder(tmp_path):
     clients.read_source.cache_clear()
     chain.read_local.cache_clear()
     shutil.copytree(EXAMPLES, tmp_path / "examples")
-    for name in ("op-node", "op-reth", "op-geth"):
+    for name in ("op-node", "op-reth", "op-geth", "op-batcher"):
         (tmp_path / name).write_bytes(ELF + name.encode())
     (tmp_path / "op-node.env").write_text(f"OP_NODE_P2P_SEQUENCER_KEY={'5e' * 32}\n")
+    (tmp_path / "op-batcher.env").write_text(f"OP_BATCHER_PRIVATE_KEY={'ba' * 32}\n")
     (tmp_path / "l1.env").write_text(re.sub(r"<\w+>", "http://l1/api-key", (EXAMPLES / "l1.env").read_text()))
     (tmp_path / "rollup.json").write_text(json.dumps(ROLLUP))
     (tmp_path / "genesis.json").write_text(json.dumps({"config": {"chainId": 901, "optimism": {}}}))
@@ -143,7 +144,7 @@ def test_a_list_without_placeholders_stays_as_it_is(folder):
 
 
 def test_a_witness_gets_no_client_and_is_nobodys_peer(folder):
-    hosts = fill(folder, example().replace("[seq-3]", "[seq-3]\nROLE=witness"))
+    hosts = fill(folder, re.sub("(?m)^BATCHER_.*", "", example()).replace("[seq-3]", "[seq-3]\nROLE=witness"))
     assert not (hosts[2].files or hosts[2].service or hosts[2].setting("engine.rpc"))
     assert not any("fd00" in host.node_command + host.service for host in hosts)
     said = "\n".join(reports.describe_connections(hosts, peers.Secrets(SEED)))
@@ -185,9 +186,10 @@ def test_mistakes_in_the_list(folder, old, new, words):
 
 
 @pytest.mark.parametrize("line, is_secret", [("", False), (f"OP_NODE_P2P_PRIV_RAW={'5e' * 32}", True),
+                                             ("OP_BATCHER_MNEMONIC=test junk", True),
                                              ("L1_RPC=https://l1/v2/5e5e5e5e5e5e5e5e5e5e5e", True)])
 def test_other_users_lose_access_to_secret_files(folder, line, is_secret):
-    secret = {"l1.env", "op-node.env", "engine", "keys/jwt.hex", "keys/ca.key", "keys/rpc/a.key"}
+    secret = {"l1.env", "op-node.env", "op-batcher.env", "engine", "keys/jwt.hex", "keys/ca.key", "keys/rpc/a.key"}
     (folder / "keys/rpc").mkdir(parents=True)
     for name in (*secret, "keys/ca.crt"):
         (folder / name).touch()

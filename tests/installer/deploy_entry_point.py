@@ -4,14 +4,16 @@ tests/vm/operate does that with systemd, sshd and real clients.
 """
 import json
 import os
+import re
 import signal
 import time
 
 import pytest
 
+import cluster as cl
 import own_namespaces
 from deploying.remote import SCRIPTS
-from namespace_hosts import PACKAGING, Machines, write_program
+from namespace_hosts import PACKAGING, ROOT, Machines, write_program
 
 NAMES = ("a", "b", "c")
 HOLDER = "/run/op-conductor-deploy-lock/holder"
@@ -212,3 +214,57 @@ def test_the_switch_needs_an_op_node_that_only_systemd_restarts(bin_dir, tmp_pat
         start(f"exec {node}")
         assert "--switch will refuse" not in m.deploy()
         assert "the cluster sequences" in m.deploy("--switch")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="the installer creates users, which needs root")
+@pytest.mark.namespaces("net")
+@pytest.mark.timeout(900)
+@pytest.mark.nightly
+def test_op_batcher_is_tested_on_one_host_and_its_key_leaves_with_a_member(bin_dir, tmp_path):
+    def holders():
+        return [name for name in NAMES if key in m.shell(name, "cat /etc/op-conductor/op-conductor.env")]
+
+    def wait_running():
+        cl.wait_for(lambda: (json.loads(m.shell("a", "conductorctl status --json"))["batcher"] or {}).get("state") ==
+                    "running", 60, "op-batcher to run", 0.5)
+
+    assert own_namespaces.is_inside(), "the hosts use fixed ports"
+    key = "ba" * 32
+    with Machines(tmp_path, bin_dir, NAMES) as m:
+        write_list(m, int(time.time()))
+        write_chain(m)
+        listed, program = m.home / "cluster.ini", m.home / "op-batcher"
+        text = f"BATCHER_ENV_FILE=op-batcher.env\n{listed.read_text()}"
+        for n, name in enumerate(NAMES):
+            m.shell(name, "mkdir -m 777 /run/batcher && install -m 666 /dev/null /run/batcher/batches")
+            text = text.replace(f"[{name}]\n", f"[{name}]\nBATCHER_COMMAND={{file:op-batcher}} --sim.dir=/run/batcher "
+                                               f"--sim.name={name} --rpc.port={5540 + n} --poll-interval=500ms\n")
+        listed.write_text(text)
+        (m.home / "op-batcher.env").write_text(f"OP_BATCHER_PRIVATE_KEY={key}\n"
+                                               "OP_BATCHER_L1_ETH_RPC=http://127.0.0.1:1\n")
+        stand_in = f"#!/usr/bin/python3 -IS\n{(ROOT / 'tests/devnet/op_batcher_sim.py').read_text()}"
+        write_program(program, stand_in)
+        assert key not in m.deploy() and holders() == list(NAMES)
+        m.shell("a", "conductorctl unpause && conductorctl wait-ready")
+        wait_running()
+
+        before = [m.shell(name, "cat /etc/op-conductor/op-conductor.env") for name in NAMES]
+        write_program(program, "#!/bin/sh\necho flag provided but not defined\nexit 1\n")
+        said = m.deploy("--wait", "15", code=1)
+        assert "flag provided but not defined" in said.split("error:")[-1] and said.count(": upgrading") == 1
+        assert before == [m.shell(name, "cat /etc/op-conductor/op-conductor.env") for name in NAMES]
+        write_program(program, stand_in)
+        wait_running()
+
+        if json.loads(m.shell("a", "conductorctl status --json"))["leader"]["id"] == "c":
+            m.shell("a", "conductorctl transfer a")
+        listed.write_text(text.partition("[c]")[0])
+        assert "is a member, but not in the list" in m.deploy("--wait", "5", "--force") and "c" in holders()
+        m.shell("a", "conductorctl --yes remove c --force")
+        assert "would delete op-batcher's key" in m.deploy("--dry-run") and "c" in holders()
+        said = m.deploy("--force")
+        assert "key was deleted there" in said and "cluster.haproxy.cfg has changed" in said and holders() == ["a", "b"]
+        listed.write_text(re.sub("BATCHER_COMMAND=.*=b .*", "BATCHER_COMMAND=", listed.read_text()))
+        assert "no longer a member" not in m.deploy("--force") and holders() == ["a"]
+        assert m.deploy("--dry-run").count("would change nothing") == 2
+        assert not any(key in (m.folder / f"{name}.calls").read_text() for name in NAMES)

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from deploying import rules
 from deploying.job import Job
-from deploying.phases import canary, membership, outcome, replicas, single_sequencer, update
+from deploying.phases import batcher_canary, canary, membership, outcome, replicas, single_sequencer, update
 from deploying.remote import on_each
 from deploying.syntax import MANUAL, Failure
 
@@ -25,6 +25,7 @@ def divide_hosts(job: Job) -> None:
 
 
 def change_hosts(job: Job) -> None:
+    batcher_canary.observe(job)
     divide_hosts(job)
     single_sequencer.end_unfinished_switch(job)
     single_sequencer.let_old_host_lead(job)

@@ -5,11 +5,12 @@ import base64
 import dataclasses
 import pathlib
 
-from deploying import clients, peers, reports, rules, runs
+from deploying import batcher, clients, peers, reports, rules, runs
 from deploying.files import SEED
 from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import last_line, say, show
+from deploying.phases import former_candidates
 from deploying.phases.replicas import is_excused
 from deploying.remote import on_each
 from deploying.ssh import RemoteFailure
@@ -20,6 +21,7 @@ from deploying.syntax import Failure
 class EarlierRuns:
     last: runs.Operator | None = None
     undone: list[runs.Replacement] = dataclasses.field(default_factory=list)  # only those of other operators
+    removed: list[runs.Candidate] = dataclasses.field(default_factory=list)  # They may still have op-batcher's key.
 
 
 def read_installed_secrets(job: Job, seed: bytes) -> dict[tuple[str, str], str]:
@@ -61,6 +63,7 @@ def fill_clients(job: Job, folder: pathlib.Path, secrets: peers.Secrets, may_dow
             clients.leave_clients(host, folder)
         else:
             clients.fill_host(host, job.hosts + job.replicas, folder, secrets)
+        batcher.fill_host(host, folder, job.release)
         for warning in sorted(host.warnings - known):
             say(f"warning: {host.name}: {warning}")
         if clients.is_downgrade(host) and not may_downgrade:
@@ -100,14 +103,21 @@ def plan_all(job: Job) -> None:
         say(f"warning: the replica {name} is not in the list, nor in {{peers}}. Is the list out of date?")
 
 
+def read_runs(job: Job, host: Host) -> list[runs.Run]:
+    [text] = job.remote.ask(host, [("print_runs",)])
+    return runs.parse_runs(base64.b64decode(text).decode(errors="replace"))
+
+
 def compare_with_runs(job: Job, operator: runs.Operator) -> EarlierRuns:
     """Says whose settings this run replaces."""
     lines: dict[str, list[str]] = {}
     last, undone = [], []
-    for host in job.all_reached:
-        [text] = job.remote.ask(host, [("print_runs",)])
-        earlier = runs.parse_runs(base64.b64decode(text).decode(errors="replace"))
+    stored = {host: read_runs(job, host) for host in job.all_reached}
+    candidates = former_candidates.divide(job, [each for earlier in stored.values() for run in earlier[-1:]
+                                                for each in run.candidates])
+    for host, earlier in stored.items():
         run = runs.describe_run(host, job.hosts + job.replicas, job.release.identify(host), operator)
+        run.candidates = candidates.kept
         host.runs = runs.format_runs(earlier, run)
         last += [run.operator for run in earlier[-1:]]
         is_joining = any(other.name not in rules.find_members(job.hosts) for other in job.hosts)
@@ -121,7 +131,7 @@ def compare_with_runs(job: Job, operator: runs.Operator) -> EarlierRuns:
         say(f"the last run was that of {latest}")
     for line, names in lines.items():
         say(f"{line} (on {', '.join(names)})")
-    return EarlierRuns(latest, undone)
+    return EarlierRuns(latest, undone, candidates.removed)
 
 
 def accept_undo(job: Job, undone: list[runs.Replacement], force_count: int, may_downgrade: bool) -> None:

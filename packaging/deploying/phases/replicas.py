@@ -5,6 +5,7 @@ from deploying import rules
 from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import say
+from deploying.phases import batcher_canary
 from deploying.phases.membership import admit
 from deploying.ssh import SSH_FAILED, RemoteFailure
 
@@ -33,6 +34,7 @@ def update_replica(job: Job, host: Host) -> str:
         elif host.needs_restart:
             with job.keeping_pause(host):
                 job.change(host, "upgrading")
+            batcher_canary.test(job, host)
     except RemoteFailure as e:
         if not is_excused(host, e) or (host.status.has_answered and not host.runs_as_replica):
             return str(e)

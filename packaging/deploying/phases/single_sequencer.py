@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import urllib.parse
 
-from deploying import rules
+from deploying import reports, rules
 from deploying.clients import DATA, NODE_RPC
 from deploying.hosts import Host
 from deploying.job import Job
@@ -122,7 +122,9 @@ def name_next_step(job: Job, command: str) -> bool:
         say(f"next, wait for the sync. To see its progress, run: {command}")
     else:
         say(f"{host.name} still sequences alone, and the other sequencers have its blocks")
-        say(f"next, give op-batcher the flags above, and send users' transactions to the cluster ({PAGE})")
+        is_managed = reports.manages_batcher(job.hosts + job.replicas)
+        say(f"next, send users' transactions to the cluster, and "
+            f"{'stop your own op-batcher for good' if is_managed else 'give op-batcher the flags above'} ({PAGE})")
         say(f"then switch: {command} --switch")
     return True
 

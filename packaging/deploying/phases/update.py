@@ -5,6 +5,7 @@ from deploying import rules
 from deploying.hosts import Host
 from deploying.job import Job, reloadable_variables
 from deploying.output import say
+from deploying.phases import batcher_canary
 from deploying.phases.canary import test_canary
 
 
@@ -76,6 +77,8 @@ def update_members(job: Job) -> str:
             return (f"a restart of {host.name} could stop the chain: {obstacle}. Not restarted yet: "
                     f"{', '.join(other.name for other in left if other.needs_restart)}. Fix that and run this again")
         left.remove(host)
+        if not host.ssh_error:
+            batcher_canary.test(job, host)
         if host.needs_restart and job.needs_canary and not host.ssh_error:
             job.needs_canary = not test_canary(job, host, left)
         if not job.needs_canary:

@@ -120,6 +120,13 @@ change_both() { # change_both MAY_UNDO SECONDS FLAG...
     systemctl start op-conductor
     return 1
 }
+# For a host that has left the cluster. Its conductor has the key in memory, too.
+forget_batcher() { # forget_batcher VARIABLE...
+    target=$(readlink -f "$ENV_FILE") && stage "$target" < "$ENV_FILE" || return
+    for name in BATCHER_COMMAND BATCHER_USER "$@"; do delete_entry "$target.new" "$name" || return; done
+    sync "$target.new" && mv "$target.new" "$target" && rm -rf "$SAVED" && settle '' || return
+    systemctl try-restart op-conductor 2> /dev/null || true
+}
 # Deletes the files that nothing names any more, except for the programs that ran before this change.
 settle() { # settle PATH...: these are kept in any case, because a later step of this run needs them.
     find "$STORE" -mindepth 3 -type f 2> /dev/null | while read -r file; do

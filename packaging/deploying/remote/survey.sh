@@ -40,6 +40,9 @@ survey_clients() {
     say "node_user=$(setting NODE_USER)"
     say "node_words=$(say "$command" | fork_words)"
     say "node_variables=$(grep -s '^[A-Z]*_NODE_\(OVERRIDE_[A-Z0-9_]*\|ROLLUP_CONFIG\|NETWORK\)=' "$ENV_FILE" | tr -d "\"'" | one_line)"
+    [ -z "$(setting BATCHER_COMMAND)" ] || say batcher_command=yes
+    say "batcher_user=$(setting BATCHER_USER)"
+    say "batcher_variables=$(sed -n 's/^[[:blank:]]*\(OP_BATCHER_[A-Z0-9_]*\)[[:blank:]]*=.*/\1/p' "$ENV_FILE" 2> /dev/null | one_line)"
     say "execution_words=$(grep -s '^ExecStart=' "$SERVICE" | fork_words)"
     say "init_words=$(grep -s '^ExecStartPre=' "$SERVICE" | fork_words)"
     say "files=$(find "$STORE" -mindepth 3 -type f 2> /dev/null | one_line)"

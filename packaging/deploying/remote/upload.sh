@@ -5,7 +5,7 @@
 create_user() {
     ! getent passwd "$1" > /dev/null || return 0
     case $1 in
-        op-conductor-supervisor) echo "u $1 - $1 -" ;;
+        op-conductor-supervisor|op-conductor-batcher) echo "u $1 - $1 -" ;;
         op-conductor-*|op-execution) echo "u $1 - $1 /var/lib/$1" ;;
     esac | systemd-sysusers - > /dev/null 2>&1
     getent passwd "$1" > /dev/null || { say "there is no user $1"; return 1; }
