@@ -34,15 +34,13 @@ def begin_with_another_genesis(y):
         assert "has another genesis" in (said := y.deploy("--wait", "25", code=1)), said
     assert "has another genesis" in (said := y.deploy("--wait", "25", code=1)), said
     first.shell(f"systemctl stop op-execution && mkdir /srv/aside && mv {DATA}/[!l]* /srv/aside")
-    said = y.deploy("--force")
+    y.deploy("--force")
     assert y.watch.replaced <= {0}
     y.watch.replaced.clear()
     y.watch.hashes.clear()
     y.reader.on(first, start)
     y.wait_well()
-    y.connect_batcher(said)
     say("data of another genesis was named, and replaced as deploy advised")
-    return said
 
 
 def schedule_fork(y):
@@ -58,8 +56,7 @@ def schedule_fork(y):
         ini.write_text(ini.read_text().replace("--ipcdisable", f"--ipcdisable --override.{FORK}={at}"))
     with y.step("a fork is scheduled"):
         assert f"this would add {FORK}" in (said := y.deploy()), said
-    assert "restart op-batcher" in said
-    y.connect_batcher(said)
+    assert "restart op-batcher" not in said
     before = y.looks()
     with y.edited("cluster.ini", lambda _: outdated["cluster.ini"]), \
             y.edited("rollup.json", lambda _: outdated["rollup.json"]), \
@@ -98,7 +95,7 @@ def repair_outage(y):
     y.wait_safe()  # A large batch keeps every op-node busy, which must not count against the next step.
 
 
-def lose_keys(y, said):
+def lose_keys(y):
     [recover] = blocks("access.md#lost-or-leaked-keys")
     shutil.rmtree(y.home / "keys")
     before = y.looks()
@@ -107,8 +104,6 @@ def lose_keys(y, said):
     with y.step("all keys were lost, and are replaced"):
         for line in recover:
             y.reader.at_workstation([line])
-            if "--rotate-secret" in line:
-                y.connect_batcher(said)
     assert old and not old & {path for vm in y.hosts for path in vm.shell("find /opt -type f").split()}
     y.wait_peers()
     said = y.deploy("--dry-run")
@@ -127,7 +122,7 @@ def replace_host(y):
         say(f"the first run said: {(re.findall('.*still syncing.*', said) or ['nothing of a sync'])[-1]}")
         y.c.vms.append(y.spare)
         y.c.wait_ready(y.spare, timeout=600)
-        y.connect_batcher(y.deploy())  # It must know the new host.
+        y.deploy()
     assert not any("seq-3" in vm.shell("grep ^OP_CONDUCTOR_RAFT_INITIAL /etc/op-conductor/*.env") for vm in y.c.vms)
 
 
@@ -135,10 +130,10 @@ def play(client, c, archive, programs):
     with first_year.year(client, c, archive, programs, last_fork=FORK, forks=f"{FORK}={10 ** 8}") as y:
         edit_json(y.home / "rollup.json", lambda rollup: rollup.pop(f"{FORK}_time"))
         edit_json(y.home / "genesis.json", lambda genesis: genesis["config"].pop(f"{FORK}Time"))
-        said = begin_with_another_genesis(y)
+        begin_with_another_genesis(y)
         at = schedule_fork(y)
         run_two_at_once(y)
         cross_fork(y, at)
         repair_outage(y)
-        lose_keys(y, said)
+        lose_keys(y)
         replace_host(y)

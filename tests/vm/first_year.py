@@ -28,6 +28,7 @@ class Year:
         self.home = self.operator.home = c.scratch / "workstation"
         self.home.mkdir()
         for source, name in ((archive, archive.name), (programs / "op-node", "op-node"), (programs / client, client),
+                             (programs / "op-batcher", "op-batcher"),
                              (stack.dir / "l2-genesis.json", "genesis.json"), (stack.dir / "rollup.json",) * 2,
                              (stack.dir / "l1-genesis.json", "l1.json")):
             shutil.copy(source, self.home / name if isinstance(name, str) else self.home)
@@ -94,15 +95,17 @@ class Year:
 
 
 def add_editor(y, **more):
-    """Stands for the operator, who fills in cluster.ini, l1.env and op-node.env."""
+    """Stands for the operator, who fills in cluster.ini, l1.env, op-node.env and op-batcher.env."""
     values = {"<L1_RPC_URL>": world.L1_RPC, "<L1_BEACON_URL>": world.L1_BEACON, "<HOST_1>": "vm1\\nSSH=10.55.0.1",
               "<HOST_2>": "vm2\\nSSH=10.55.0.2", "<HOST_3>": "10.55.0.3", "<HOST_4>": "10.55.0.4",
               "^NODE_COMMAND=[^ ]*": "& --rollup.l1-chain-config={file:l1.json}",
+              "^BATCHER_COMMAND=.*": f"& {world.SHORT_CHANNELS}",
               # op-reth allocates this cache at its first block, and five times 4 GB are too much for one machine.
               "{file:op-reth} node": "& --engine.cross-block-cache-size=64",
               **{f"<{name}>": value for name, value in more.items()}}
     script = ";".join(f"s|{name}|{value}|" for name, value in values.items())
-    y.reader.add_tool("editor", f"sed -i '{script}' $1 $2; echo OP_NODE_P2P_SEQUENCER_KEY={world.SEQUENCER_KEY} > $3")
+    y.reader.add_tool("editor", f"sed -i '{script}' $1 $2; echo OP_NODE_P2P_SEQUENCER_KEY={world.SEQUENCER_KEY} > $3; "
+                                f"echo OP_BATCHER_PRIVATE_KEY={world.BATCHER_KEY} > $4")
 
 
 def deploy_first(y):
@@ -114,7 +117,6 @@ def deploy_first(y):
     assert "warning" not in said and "sudo conductorctl unpause" in said.splitlines()[-1], said
     y.reader.on(y.c.vms[0], start)
     y.wait_well()
-    y.connect_batcher(said)
     y.see_transaction()
     y.wait_safe()
     for vm in y.hosts:
@@ -131,6 +133,7 @@ def deploy_first(y):
     assert y.deploy("--dry-run").count("would change nothing") == 4
     y.deploy()
     assert y.looks() == before, "a second run has changed something"
+    return said
 
 
 def refuse_mistakes(y):
@@ -201,7 +204,8 @@ def upgrade(y):
     assert said.count("would restart: op-conductor, op-node, the execution client") == 4 and "has passed" in said, said
     for vm in y.hosts:
         assert vm.shell(running) == "newer" * 2
-        assert len(vm.shell("find /opt/op-conductor -type f -perm 755").split()) == 4, "not two versions of each"
+        programs = vm.shell("find /opt/op-conductor -type f -perm 755 ! -name op-batcher").split()
+        assert len(programs) == 4, "not two versions of each"
 
 
 def add_host(y):
@@ -209,17 +213,16 @@ def add_host(y):
         file.write(f"\n[seq-4]\nADDRESS={y.spare.address}\n")
     with y.step("a host is added"):
         said = y.deploy("--wait", "180")
+        assert "cluster.haproxy.cfg has changed" in said and "cluster.targets.json has changed" in said, said
         y.c.vms.append(y.spare)
     y.spare.shell("conductorctl transfer seq-4 && conductorctl wait-ready --publishing")
     y.see_transaction()
-    return said
 
 
-def rotate(y, said):
+def rotate(y):
     old = token_of(y.replica)
     with y.step("the secret and the CA are rotated"):
         y.deploy("--rotate-secret")
-        y.connect_batcher(said)
         y.deploy("--revoke-old-secret")
         y.deploy("--rotate-ca")
     assert all(http_status(vm, old) == 401 for vm in y.hosts)
@@ -245,7 +248,8 @@ def play(client, c, archive, programs):
         cut_power(y)
         upgrade(y)
         fail_changes(y)
-        rotate(y, add_host(y))
+        add_host(y)
+        rotate(y)
         for vm in y.hosts:
             with y.step(f"{vm.name}{', the leader,' * (vm is c.leader())} reboots"):
                 vm.reboot()
@@ -256,7 +260,7 @@ def play_old_example(c, archive, programs, old_archive):
     with year("op-geth", c, old_archive, programs) as y:
         add_editor(y)
         y.reader.at_workstation(["tar -xzf op-conductor_*.tar.gz --strip-components=1", "touch unused op-node.env",
-                                 "cp examples/op-geth.ini cluster.ini", "editor cluster.ini unused op-node.env"])
+                                 "cp examples/op-geth.ini cluster.ini", "editor cluster.ini unused op-node.env unused"])
         said = y.deploy()
         y.c.vms[0].shell("conductorctl unpause")
         y.wait_well()

@@ -6,6 +6,7 @@ import time
 
 import first_year
 import outside_world as world
+import whole_chain
 from machine import cl
 from pages import blocks
 from steps import say
@@ -94,11 +95,11 @@ def play(c, archive, programs):
                 break
             said = y.reader.at_workstation(watch_sync)
         assert "--switch" in said.splitlines()[-1] and old.shell(pids) == before, said
-        y.connect_batcher(said)
+        assert said.count("enode://") == 3 and not whole_chain.find_batchers(y.hosts), said
         wait_safe(old)
-        say("the safe head advances through the conductors")
 
         fail_to_switch(y, old)
+        y.stack.processes.stop("batcher")
         said = y.reader.at_workstation(switch)
         assert said.splitlines()[-1].endswith("take over seq-1: ./deploy cluster.ini"), said
         assert "the cluster sequences" in y.reader.at_workstation(switch)

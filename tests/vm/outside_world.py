@@ -22,10 +22,13 @@ L1_RPC, L1_BEACON = "http://10.55.0.254:8545", "http://10.55.0.254:5052"
 BLOCK_S = 2
 ON_LOOPBACK = []  # the machines whose execution client cannot be called from outside
 SEQUENCER_KEY = f"0x{keys.SIGNER:064x}"
+BATCHER_KEY = f"0x{keys.BATCHER:064x}"
+SHORT_CHANNELS = ("--max-channel-duration=4 --poll-interval=1s --sub-safety-margin=4 --num-confirmations=1 "
+                  "--txmgr.receipt-query-interval=1s --resubmission-timeout=20s")
 
 
 @contextlib.contextmanager
-def start_l1(directory, programs, **settings):
+def start_l1(directory, programs, address="10.55.0.254", **settings):
     """Yields the stack. Its directory has l1-genesis.json, l2-genesis.json and rollup.json."""
     stack = Stack(Settings(conductor="go", block_time=BLOCK_S, **settings), directory, programs, None)
     for name in ("data", "log"):
@@ -39,7 +42,7 @@ def start_l1(directory, programs, **settings):
         genesis.write_rollup(directory, stack.settings)
         stack.processes.stop("el")
         for port, handler in ((8545, beacon.Gate), (5052, beacon.Api)):
-            stack.beacon.serve(("10.55.0.254", port), handler)
+            stack.beacon.serve((address, port), handler)
         yield stack
     finally:
         if stack.beacon:

@@ -45,7 +45,7 @@ def write_key(path):
 
 
 @contextlib.contextmanager
-def key_stays_off_command_lines(c):
+def key_stays_off_command_lines(c, key=KEY):
     seen, is_over = [], threading.Event()
 
     def watch():
@@ -53,7 +53,7 @@ def key_stays_off_command_lines(c):
             for vm in c.vms:
                 with contextlib.suppress(OSError):  # A process has ended.
                     paths = pathlib.Path(f"/proc/{pids[vm]}/root/proc").glob("[0-9]*/cmdline")
-                    seen.extend(line for path in paths if KEY.encode() in (line := path.read_bytes()))
+                    seen.extend(line for path in paths if key.encode() in (line := path.read_bytes()))
 
     pids = {vm: vm.init_pid() for vm in c.vms}
     thread = threading.Thread(target=watch)
@@ -84,7 +84,8 @@ def install(c, archive):
     operator.common = "NODE_ENV_FILE=op-node.env  # the sequencer key\nKEYS=keys ; backed up"
     operator.write_list()
     write_key(operator.home / "op-node.env")
-    (operator.home / "l1.env").touch()
+    for name in ("l1.env", "op-batcher.env"):
+        (operator.home / name).touch()
     reader.add_tool("editor", f'for file; do cat "{operator.home}/$file" > "$file"; done')
     home = c.scratch / "workstation"
     home.mkdir()

@@ -14,7 +14,8 @@ import captured_workers as captured
 
 CTL = "conductorctl"  # by its admin socket
 SIM = "/usr/local/bin/op-node-sim"
-USERS = "op-conductor,op-conductor-supervisor,op-conductor-healthd,op-conductor-rpcd,op-conductor-relay,op-conductor-node"
+USERS = ("op-conductor,op-conductor-supervisor,op-conductor-healthd,op-conductor-rpcd,op-conductor-relay,op-conductor-node,"
+         "op-conductor-batcher")
 STATE = ("/var/lib/op-conductor", "/var/lib/op-conductor-node")
 BLOCK_MS = 500
 UNINSTALL_ON_TERMINAL = "script -qec 'op-conductor-install --uninstall' /dev/null"
