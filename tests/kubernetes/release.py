@@ -43,10 +43,11 @@ def simulator(image):
 
 
 class Release:
-    def __init__(self, image, logs, previous_image=None):
+    def __init__(self, image, logs, previous_image=None, programs=None):
         self.chart = CHART
         self.chart_options = [r"--set=options.rpc\.addr=0.0.0.0"]  # not for earlier charts
         self.previous_image = previous_image
+        self.programs = programs and programs.resolve()  # the real clients
         self.namespace = f"op-conductor-test-{secrets.token_hex(3)}"
         self.logs = logs
         self.readers = {}  # file name -> the kubectl that copies a container's log there
