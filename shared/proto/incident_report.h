@@ -33,6 +33,7 @@ enum leader_reason {
     LEADER_AT_SAFE_LAG,
     LEADER_SLOW,     /* It commits blocks, but the chain falls behind (ATTEMPT_SLOW). */
     LEADER_REJECTED, /* op-node rejects its starts, or consensus rejects its blocks (ATTEMPT_REJECTED). */
+    LEADER_DERIVING, /* op-node builds no block while it derives a batch. */
     LEADER_REASON_COUNT
 };
 

@@ -104,6 +104,8 @@ static const char *describe_state(struct leader_state state)
         return "a health check failed";
     case LEADER_AT_SAFE_LAG:
         return "op-node had reached --sequencer.max-safe-lag";
+    case LEADER_DERIVING:
+        return "op-node was deriving a large batch from L1";
     default:
         return "";
     }
@@ -111,7 +113,7 @@ static const char *describe_state(struct leader_state state)
 
 static bool is_merely_late(struct leader_state state)
 {
-    return state.reason == LEADER_LATE || state.reason == LEADER_SLOW;
+    return state.reason == LEADER_LATE || state.reason == LEADER_SLOW || state.reason == LEADER_DERIVING;
 }
 
 const char *cause_name(const struct cause *cause)
