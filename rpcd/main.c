@@ -39,7 +39,7 @@ static void return_large_blocks_at_once(void)
 static void enter_sandbox(const struct config_rpcd *config)
 {
     struct sandbox_needs needs = {.serves = true};
-    if (config->enable_proxy) {
+    if (config->enable_proxy || config->has_batcher) {
         needs.urls[0] = config->node_rpc;
         needs.urls[1] = config->execution_rpc;
     }

@@ -1,27 +1,18 @@
 #include "rpcd/sightings.h"
 
 #include "rpcd/core/channels.h"
+#include "rpcd/methods/methods.h"
 #include "shared/base/clock.h"
 #include "shared/base/min_max.h"
 
 #include <string.h>
 
 #define PEEK_BYTES 256
-#define REFUSAL_PERIOD_MS 1000
 #define POLL_PERIOD_MS 5000
 /* Load balancers poll at least twice a minute. */
 #define POLL_GAP_MAX_MS 40000
 
-static uint64_t refused_ms, polled_ms;
-
-static void note_refusal(struct rpcd *app, enum batcher_refusal refusal)
-{
-    const uint64_t now_ms = clock_mono_ms();
-    if (refused_ms != 0 && now_ms - refused_ms < REFUSAL_PERIOD_MS)
-        return;
-    refused_ms = now_ms;
-    channels_notify_supervisor(app->channels, MSG_BATCHER_REFUSED, &(struct msg_batcher_refused){.refusal = refusal});
-}
+static uint64_t polled_ms;
 
 static bool is_from_go(const struct http_request *req)
 {
@@ -43,7 +34,7 @@ void sightings_note_wrong_token(struct rpcd *app, struct http_request *req)
     const bool is_read =
         names(req, "admin_sequencerActive") || names(req, "optimism_syncStatus") || names(req, "optimism_rollupConfig");
     if (names(req, "miner_setMaxDASize") || (is_read && is_from_go(req)))
-        note_refusal(app, BATCHER_REFUSED_TOKEN);
+        proxy_note_refusal(app, BATCHER_REFUSED_TOKEN);
 }
 
 /* The body has not been read yet, so only a token can tell op-node from op-batcher. */
@@ -53,7 +44,7 @@ void sightings_note_plaintext(struct rpcd *app, const struct http_request *req, 
     const bool has_batcher_token = (access & (ACCESS_BATCHER | ACCESS_NODE)) == ACCESS_BATCHER;
     const bool may_be_batcher = access == 0 || (access & ACCESS_BATCHER) != 0;
     if (is_call && (has_batcher_token || (may_be_batcher && is_from_go(req))))
-        note_refusal(app, BATCHER_REFUSED_PLAINTEXT);
+        proxy_note_refusal(app, BATCHER_REFUSED_PLAINTEXT);
 }
 
 /* A single request is an operator's, and must not make the other members look forgotten. */

@@ -17,7 +17,8 @@
 
 static const char not_leader[] = "refusing to proxy request to non-leader sequencer";
 static const char withheld[] = "the chain is halted, and withholds the blocks that are not safe yet";
-static const char uncommitted[] = "this member does not know that the cluster has committed this block";
+static const char uncommitted[] =
+    "this member cannot confirm that it is op-batcher's holder, and that this block is committed";
 
 /* The maximum bit lengths of the hex arguments. BLOCK_BITS is 63 because the Go op-conductor parses block numbers as
  * int64. */
@@ -124,11 +125,16 @@ static bool asks_for_uncommitted_block(const struct rpc_call *call)
     const struct json_span block = call->args.value[0];
     struct page_consensus consensus;
     struct page_supervisor supervisor;
-    if (call->msg.method->id != METHOD_BLOCK_BY_NUMBER || is_tag(block) ||
-        !status_read_consensus_any_age(s, &consensus))
+    if (call->msg.method->id != METHOD_BLOCK_BY_NUMBER || is_tag(block))
         return false;
-    const bool sequences = status_read_supervisor(s, &supervisor) && supervisor.active == NODE_YES;
-    return strtoull(block.at + 1, NULL, 16) > batcher_access_last_managed_block(&consensus, sequences);
+    /* Without a quorum, the operator's word or this node's own sequencer counts. */
+    if (status_read_supervisor(s, &supervisor) && (supervisor.active == NODE_YES || supervisor.is_batcher_by_hand != 0))
+        return false;
+    const bool is_fresh = status_read_consensus(s, &consensus);
+    if (!is_fresh)
+        (void)status_read_consensus_any_age(s, &consensus);
+    return strtoull(block.at + 1, NULL, 16) >
+           batcher_access_last_managed_block(&consensus, s->config->server_id, is_fresh);
 }
 
 /* Returns why the call must be refused, or NULL. Only the leader, or the node that stands in for the sequencer,
@@ -185,10 +191,13 @@ static void note_call(const struct rpc_call *call, enum batcher_call_kind kind)
 
 static void note_request(const struct rpc_call *call)
 {
-    if (call->msg.method->id == METHOD_SET_MAX_DA_SIZE)
+    const enum method_id id = call->msg.method->id;
+    if (id == METHOD_SET_MAX_DA_SIZE)
         note_call(call, BATCHER_CALL_THROTTLE);
+    else if (id == METHOD_SYNC_STATUS)
+        note_call(call, BATCHER_CALL_STATUS);
     else
-        note_call(call, call->msg.method->id == METHOD_ROLLUP_CONFIG ? BATCHER_CALL_START : BATCHER_CALL_POLL);
+        note_call(call, id == METHOD_ROLLUP_CONFIG ? BATCHER_CALL_START : BATCHER_CALL_OTHER);
 }
 
 static void note_result(const struct rpc_call *call, struct json_span result)

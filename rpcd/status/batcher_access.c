@@ -65,9 +65,17 @@ uint64_t batcher_access_last_block(const struct page_consensus *c, const char *s
     return heads_derived_number(&self->report);
 }
 
-uint64_t batcher_access_last_managed_block(const struct page_consensus *c, bool sequences)
+uint64_t batcher_access_last_managed_block(const struct page_consensus *c, const char *self_id, bool is_fresh)
 {
-    FOR_EACH_PAGE_SERVER (s, c)
-        sequences = sequences || (heads_are_usable(c, s) && s->report.sequencing != 0);
-    return sequences || c->head_valid == 0 ? UINT64_MAX : c->head.number;
+    const struct batcher_assignment *newest = NULL;
+    bool hears_sequencer = false;
+    FOR_EACH_PAGE_SERVER (s, c) {
+        if (s->report.batcher.assignment.serial > (newest != NULL ? newest->serial : 0))
+            newest = &s->report.batcher.assignment;
+        if (is_fresh && heads_are_usable(c, s) && s->report.sequencing != 0)
+            hears_sequencer = true;
+    }
+    if (newest != NULL && strncmp(newest->holder, self_id, SERVER_ID_SIZE) != 0)
+        return 0;
+    return hears_sequencer ? UINT64_MAX : c->head.number;
 }

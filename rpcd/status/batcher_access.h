@@ -19,9 +19,10 @@
 bool batcher_access_stands_in(const struct page_consensus *c, const char *self_id);
 /* Returns the newest block that the member `self_id` may show, which is UINT64_MAX unless a halt withholds blocks. */
 uint64_t batcher_access_last_block(const struct page_consensus *c, const char *self_id);
-/* Returns the newest block that this member may show to its managed op-batcher. A member that hears of no sequencer may
- * be cut off and replaced as the holder, while its op-node still gets blocks by gossip. So it stops at its consensus
- * head. `sequences` says whether its own op-node does. */
-uint64_t batcher_access_last_managed_block(const struct page_consensus *c, bool sequences);
+/* Returns the newest block that the member `self_id` may show to its managed op-batcher. Its op-node gets blocks by
+ * gossip even after the member was replaced as the holder, and its supervisor may be unable to act on that. A member
+ * that hears of another holder therefore shows none, and one that hears of no sequencer stops at its consensus head. A
+ * page that is not `is_fresh` hears nothing. */
+uint64_t batcher_access_last_managed_block(const struct page_consensus *c, const char *self_id, bool is_fresh);
 
 #endif

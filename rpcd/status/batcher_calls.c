@@ -22,13 +22,31 @@ static void note_turns(struct batcher_calls *calls, uint64_t number, uint64_t no
     calls->was_repeated = is_repeated;
 }
 
+static bool has_polled(const struct batcher_calls *calls, const char *from)
+{
+    for (unsigned i = 0; i < BATCHER_POLLERS_MAX; i++)
+        if (from[0] != '\0' && strcmp(calls->pollers[i], from) == 0)
+            return true;
+    return false;
+}
+
+static bool is_from_batcher(const struct batcher_calls *calls, const struct batcher_call *call)
+{
+    if (call->is_managed || call->has_batcher_token || call->kind == BATCHER_CALL_THROTTLE)
+        return true;
+    if (calls->loader[0] != '\0' && strcmp(call->from, calls->loader) == 0)
+        return true;
+    return call->kind == BATCHER_CALL_LOAD && has_polled(calls, call->from);
+}
+
 bool batcher_calls_note(struct batcher_calls *calls, const struct batcher_call *call, uint64_t now_ms,
                         struct msg_batcher_calls *ret)
 {
     struct batcher_summary *s = call->is_managed ? &calls->managed : &calls->unmanaged;
-    const bool is_known = call->is_managed || call->has_batcher_token || call->kind > BATCHER_CALL_POLL ||
-                          (calls->loader[0] != '\0' && strcmp(call->from, calls->loader) == 0);
-    if (!is_known)
+    const bool shows_interest = call->kind == BATCHER_CALL_STATUS || call->kind == BATCHER_CALL_THROTTLE;
+    if (shows_interest && !call->is_managed && !has_polled(calls, call->from))
+        snprintf(calls->pollers[calls->poller_count++ % BATCHER_POLLERS_MAX], BATCHER_CALLER_SIZE, "%s", call->from);
+    if (!is_from_batcher(calls, call))
         return false;
     if (call->kind == BATCHER_CALL_START)
         *s = (struct batcher_summary){.sent_ms = s->sent_ms};

@@ -1,9 +1,9 @@
 /* Recognizes op-batcher among the callers of the proxy, and sums up its calls for the supervisor. The functions change
  * only struct batcher_calls.
  *
- * The managed op-batcher has a token of its own. Any other shows by the batcher token, or by what only op-batcher does:
- * it limits the size of blocks, and loads whole blocks by number. op-proposer and monitors also poll the sync status,
- * so a poll counts only from the address that has loaded the last block. */
+ * The managed op-batcher has a token of its own. Any other shows by the batcher token, by limiting the size of blocks,
+ * or by doing both of two things: op-proposer and monitors also read the sync status, and an indexer also loads whole
+ * blocks by number. All later calls from that address count too. */
 #ifndef OC_RPCD_STATUS_BATCHER_CALLS_H
 #define OC_RPCD_STATUS_BATCHER_CALLS_H
 
@@ -13,8 +13,15 @@
 #include <stdint.h>
 
 #define BATCHER_CALLER_SIZE 64
+#define BATCHER_POLLERS_MAX 8
 
-enum batcher_call_kind { BATCHER_CALL_START, BATCHER_CALL_POLL, BATCHER_CALL_LOAD, BATCHER_CALL_THROTTLE };
+enum batcher_call_kind {
+    BATCHER_CALL_START,
+    BATCHER_CALL_STATUS,
+    BATCHER_CALL_LOAD,
+    BATCHER_CALL_THROTTLE,
+    BATCHER_CALL_OTHER
+};
 
 struct batcher_call {
     enum batcher_call_kind kind;
@@ -33,6 +40,8 @@ struct batcher_summary {
 struct batcher_calls {
     struct batcher_summary managed, unmanaged;
     char loader[BATCHER_CALLER_SIZE]; /* The address from which an unmanaged op-batcher has last loaded a block. */
+    char pollers[BATCHER_POLLERS_MAX][BATCHER_CALLER_SIZE]; /* The last addresses that have read the sync status. */
+    unsigned poller_count;
     /* Two instances take turns: one loads new blocks, and the other loads them again. */
     uint64_t highest_number, turn_ms;
     bool was_repeated;

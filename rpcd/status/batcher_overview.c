@@ -76,7 +76,7 @@ static void count_unsafe_blocks(const struct page_consensus *c, struct batcher_o
     FOR_EACH_PAGE_SERVER (s, c)
         if (window.size == 0 && heads_are_usable(c, s))
             o->safe_number = max_u64(o->safe_number, heads_derived_number(&s->report));
-    o->unsafe_blocks = c->head_valid != 0 ? saturating_sub(c->head.number, o->safe_number) : 0;
+    o->unsafe_blocks = c->head_valid != 0 ? saturating_sub(c->head.number, o->safe_number) : window.unsafe_blocks;
 }
 
 static bool has_lately_worked(const struct page_consensus *c)

@@ -125,6 +125,7 @@ struct config_rpcd {
     char go_rpc[CONFIG_URL_SIZE]; /* The value of --shadow.go-rpc. */
     char runbook_base_url[CONFIG_URL_SIZE];
     uint32_t enable_proxy;
+    uint32_t has_batcher; /* This node is a candidate, whose op-batcher is served even without enable_proxy. */
     uint32_t status_page;
     /* The number of entries in jwt_secrets, or 0 if authentication is off. New tokens are derived from the first
      * secret, and tokens derived from any of the secrets are accepted. */

@@ -2,6 +2,8 @@
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/err.h"
+#include "shared/base/time_limits.h"
+#include "shared/base/url.h"
 #include "supervisor/config/parse_values.h"
 
 #include <stdio.h>
@@ -52,6 +54,11 @@ static int check_settings(const struct options *o, const struct given *given, ch
     if (switch_is(o, given, "rpc.enable-admin", "OP_BATCHER_RPC_ENABLE_ADMIN", false))
         return FAIL("the conductor flushes op-batcher through its admin API: drop --rpc.enable-admin=false from "
                     "--batcher.command, and unset OP_BATCHER_RPC_ENABLE_ADMIN");
+    const char *interval = find(o, given, "poll-interval", "OP_BATCHER_POLL_INTERVAL");
+    uint64_t interval_ns;
+    if (interval != NULL && go_parse_duration(interval, &interval_ns) == 0 &&
+        interval_ns > LIMIT_BATCHER_SILENT_MS / 2 * MS_NS)
+        return FAIL("op-batcher would seem to hang: give it a --poll-interval of at most 30s in --batcher.command");
     /* A start script may set the rest by itself. */
     if (!command_runs_program(o->batcher_argv, "op-batcher"))
         return 0;
@@ -65,6 +72,12 @@ static int check_settings(const struct options *o, const struct given *given, ch
     return 0;
 }
 
+static bool is_local_port_of(const char *url, uint64_t port)
+{
+    const struct url_server server = url_find_server(url);
+    return server.port == port && url_host_is_loopback(server.host);
+}
+
 static int read_rpc(struct options *o, const struct given *given, char *err, size_t err_size)
 {
     const char *text = find(o, given, "rpc.port", "OP_BATCHER_RPC_PORT");
@@ -73,9 +86,11 @@ static int read_rpc(struct options *o, const struct given *given, char *err, siz
     if (text != NULL && (go_parse_u64(text, &port) != 0 || port == 0 || port > UINT16_MAX))
         return FAIL("op-batcher's --rpc.port in --batcher.command must be a fixed port, at which the conductor can "
                     "flush it");
-    if (port == o->rpc_port || port == o->consensus_port || (o->metrics_enabled && port == o->metrics_port))
-        return FAIL("the conductor has op-batcher's port %u: add another --rpc.port to --batcher.command",
-                    (unsigned)port);
+    if (port == o->rpc_port || port == o->consensus_port || (o->metrics_enabled && port == o->metrics_port) ||
+        is_local_port_of(o->node_rpc, port) || is_local_port_of(o->execution_rpc, port))
+        return FAIL(
+            "the conductor or one of its clients has op-batcher's port %u: add another --rpc.port to --batcher.command",
+            (unsigned)port);
     /* The conductor turns the admin API on, so an address that was harmless without it no longer is. */
     if (host != NULL && strcmp(host, "127.0.0.1") != 0)
         return FAIL(

@@ -116,6 +116,7 @@ void worker_settings_for_rpcd(const struct options *opts, uint32_t incarnation, 
     ret->commit_timeout_ms = opts->commit_timeout_ms;
     ret->commit_hold_ms = min_u64(opts->commit_timeout_ms * 4 / 5, COMMIT_HOLD_MAX_MS);
     ret->enable_proxy = opts->rpc_enable_proxy;
+    ret->has_batcher = opts->batcher_argv != NULL;
     ret->status_page = opts->rpc_status_page;
     ret->allowed_origins = opts->allowed_origins;
     ret->jwt_secret_count = opts->jwt_secret_count;

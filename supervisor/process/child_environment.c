@@ -96,9 +96,9 @@ static char *add_entry(char **env, char *text, const char *key, const char *valu
 /* Each supported consensus client has its own names for the variables that make it start stopped and use the conductor.
  * The variables of all clients are set, because the kind of client is detected only once it runs. A client that had
  * started without its variables could by then be sequencing without the conductor. */
-char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log, bool has_batcher)
+char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log)
 {
-    const char *const unwanted[] = {CONDUCTORS_VARIABLES, has_batcher ? "OP_BATCHER_*" : NULL, NULL};
+    static const char *const unwanted[] = {CONDUCTORS_VARIABLES, "OP_BATCHER_*", NULL};
     char *text;
     const size_t url_bytes = rpc_url != NULL ? strlen(rpc_url) : 0;
     char **env = pick_entries(envp, unwanted, false, CLIENT_KIND_COUNT * (url_bytes + ADDED_BYTES), &text);

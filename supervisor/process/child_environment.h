@@ -10,11 +10,11 @@
  * free(). */
 char **child_environment_build_worker(char *const envp[]);
 
-/* Builds op-node's environment: `envp` without the variables of op-conductor and the service manager, plus variables
- * that make op-node start with its sequencer stopped and use the conductor at `rpc_url`, or none if that is NULL. With
- * `json_log`, op-node logs JSON by default. With `has_batcher`, it does not get op-batcher's variables. Returns a
- * NULL-terminated array, which the caller frees with one free(), or NULL when out of memory. */
-char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log, bool has_batcher);
+/* Builds op-node's environment: `envp` without the variables of op-conductor, op-batcher and the service manager, plus
+ * variables that make op-node start with its sequencer stopped and use the conductor at `rpc_url`, or none if that is
+ * NULL. With `json_log`, op-node logs JSON by default. Returns a NULL-terminated array, which the caller frees with one
+ * free(), or NULL when out of memory. */
+char **child_environment_build_node(char *const envp[], const char *rpc_url, bool json_log);
 
 struct default_variable {
     const char *name, *value; /* Nothing is set if `value` is NULL. */

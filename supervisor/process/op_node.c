@@ -64,7 +64,7 @@ int op_node_init(struct op_node *n, const struct options *opts, const struct rol
     static char own_head[] = CLIENT_SYNC_OWN_HEAD_ARGUMENT, no_engine_sync[] = "--" CLIENT_ENGINE_SYNC_FLAG "=false";
     if (private_command_make(opts, envp, &n->command) == 0) {
         n->envp = child_environment_build_node(n->command.envp, opts->raft_replica ? NULL : rpc_url,
-                                               child_line_is_json(opts->log_format), opts->batcher_argv != NULL);
+                                               child_line_is_json(opts->log_format));
         n->argv_without_el_sync = add_argument(n->command.argv, opts->node_engine_sync ? no_engine_sync : own_head);
     }
     if (n->envp == NULL || n->argv_without_el_sync == NULL) {

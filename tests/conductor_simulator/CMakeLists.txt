@@ -8,7 +8,7 @@ target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(simulators conductor_sim)
 # These tests run a fixed range of seeds. tests/README.md lists the rules that the simulator checks.
-add_test(NAME unit.conductor_sim COMMAND $<TARGET_FILE:conductor_sim> --seeds 66 --from 201)
+add_test(NAME unit.conductor_sim COMMAND $<TARGET_FILE:conductor_sim> --seeds 86 --from 201)
 add_test(NAME unit.conductor_sim.liveness COMMAND $<TARGET_FILE:conductor_sim> --liveness --seeds 40 --from 6)
 add_test(NAME unit.conductor_sim.replica COMMAND $<TARGET_FILE:conductor_sim> --replica --seeds 30)
 function(oc_conductor_sim_like kind seeds)

@@ -50,9 +50,12 @@ def limits(s, node):
 
 
 @pytest.mark.smoke
-@scenario(**USUAL)
+@scenario(flags=["--rpc.enable-proxy=false"], **USUAL)
 def op_batcher_stays_and_is_restarted(s):
-    """It outlasts changes of leader and restarts of its host's workers, and is restarted in place after any exit."""
+    """It outlasts changes of leader and restarts of its host's workers, and is restarted in place after any exit.
+
+    It needs no proxy for other callers.
+    """
     b, holder = s.c.batchers, wait_working(s)
     for _ in range(3):
         lead = s.c.wait_sequencer()

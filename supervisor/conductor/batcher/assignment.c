@@ -171,6 +171,18 @@ static const struct page_server *choose(const struct assignment_state *a, const 
     return best;
 }
 
+/* A drained candidate is better than none. */
+static const struct page_server *choose_any(const struct assignment_state *a, const struct facts *f)
+{
+    const struct page_server *fit = choose(a, f, FITNESS_SOURCE_BEHIND, true);
+    if (fit != NULL)
+        return fit;
+    FOR_EACH_PAGE_SERVER (s, &f->cluster.view)
+        if (fitness_of(s) == FITNESS_LEAVING && s->is_drained != 0)
+            return s;
+    return NULL;
+}
+
 static void review_holder(struct assignment_state *a, const struct facts *f)
 {
     const struct trouble trouble = find_trouble(a, f);
@@ -185,7 +197,9 @@ static void review_holder(struct assignment_state *a, const struct facts *f)
     }
     if (!condition_has_lasted(a->trouble_ns, trouble.grace_ms, f->now_ns))
         return;
-    const struct page_server *next = choose(a, f, trouble.needed, a->known.failed_moves == 0);
+    const struct page_server *next = trouble.reason == ASSIGNED_HOLDER_GONE
+                                         ? choose_any(a, f)
+                                         : choose(a, f, trouble.needed, a->known.failed_moves == 0);
     if (next != NULL)
         assign(a, f, next->id, trouble.reason);
     else if (trouble.reason == ASSIGNED_FAILING)
@@ -216,8 +230,9 @@ static void review_vacancy(struct assignment_state *a, const struct facts *f, en
     const uint64_t settle_ms = chain_view_safe_number(f) > 0 ? LIMIT_BATCHER_SETTLE_MS : LIMIT_UNREACHABLE_MS;
     if (a->known.reason == ASSIGNED_NEVER && !condition_has_lasted(a->quorum_ns, settle_ms, f->now_ns))
         return;
-    const struct page_server *first = choose(a, f, FITNESS_SOURCE_BEHIND, true);
-    if (defers_to_unmanaged(f, unmanaged))
+    const struct page_server *first = choose_any(a, f);
+    const bool was_ordered = a->known.reason == VACANT_STOPPED || a->known.reason == VACANT_WITHHELD;
+    if (!was_ordered && defers_to_unmanaged(f, unmanaged))
         vacate(a, f, VACANT_UNMANAGED);
     else if (first != NULL)
         assign(a, f, first->id, ASSIGNED_FIRST);
@@ -256,6 +271,8 @@ static int take(struct assignment_state *a, const struct facts *f, char ret_text
 {
     if (f->opts->batcher_argv == NULL)
         return REFUSE("this member has no --batcher.command");
+    if (chain_view_is_outsider(f))
+        return REFUSE("this node is no member of the cluster");
     if (chain_view_has_leader(f))
         return REFUSE("the cluster has a leader, which assigns op-batcher: use conductorctl batcher move");
     if (f->cluster.view.withholds_blocks != 0)

@@ -27,6 +27,13 @@ static inline bool chain_view_has_leader(const struct facts *f)
     return f->cluster.view.leader_id[0] != '\0';
 }
 
+/* Returns whether this node is known to be no member. */
+static inline bool chain_view_is_outsider(const struct facts *f)
+{
+    const struct page_consensus *view = &f->cluster.view;
+    return view->non_member_reason != 0 || (view->server_count > 0 && cluster_own_bit(&f->cluster) == 0);
+}
+
 /* Returns whether an op-node that has derived up to the L1 block `current_l1` is still reading old ones. The margin
  * covers --verifier.l1-confs. */
 static inline bool chain_view_reads_old_l1(uint64_t current_l1, uint64_t l1_head)

@@ -69,7 +69,7 @@ enum batcher_fitness holder_find_fitness(const struct facts *f)
 
 /* Returns why this member must not run op-batcher, or NULL. The orders count before the leader has drawn its
  * conclusion from them. A lost quorum or a drain is no reason, because nobody else may be able to take over. */
-static const char *find_bar(const struct facts *f, const struct batcher_assignment *a)
+static const char *find_bar(const struct holder *h, const struct facts *f, const struct batcher_assignment *a)
 {
     const struct page_consensus *view = &f->cluster.view;
     const bool is_by_hand = a->reason == ASSIGNED_BY_HAND;
@@ -81,9 +81,11 @@ static const char *find_bar(const struct facts *f, const struct batcher_assignme
         return "an operator has stopped it";
     if (f->opts->batcher_argv == NULL || strcmp(a->holder, f->opts->server_id) != 0)
         return "this member is not its holder any more";
-    /* Neither a removed member nor one that force-new-cluster has dropped hears of another assignment. */
-    if (!is_by_hand && (view->non_member_reason != 0 || (view->server_count > 0 && cluster_own_bit(&f->cluster) == 0)))
+    /* In the remaining cases, this node would not hear of another assignment. */
+    if (chain_view_is_outsider(f))
         return "this node is no member any more";
+    if (!is_by_hand && !f->controls.overridden && condition_has_lasted(h->blind_ns, LIMIT_BATCHER_GONE_MS, f->now_ns))
+        return "the consensus worker is down, so the others replace this holder";
     if (!chain_view_has_leader(f) && view->other_cluster.height > view->head.number + 1)
         return "another cluster has continued the chain";
     return NULL;
@@ -168,7 +170,7 @@ static struct holder_step start(struct holder *h, const struct facts *f)
     h->rules = f->node.health.outlook.rules;
     h->has_discarded_blocks = false;
     h->silent_ns = 0;
-    h->flush_number = 0;
+    h->flush_serial = 0;
     h->report.starts++;
     h->report.started_s = f->wall_ms / 1000;
     h->report.loaded_number = 0;
@@ -193,13 +195,13 @@ static struct holder_step flush_if_due(struct holder *h, const struct facts *f, 
     const uint64_t target = min_u64(a->flush_number, f->cluster.last.head.number);
     const bool is_wanted = max_u64(chain_view_safe_number(f), own_safe_number(f)) < target;
     const bool is_possible = h->phase == PHASE_CALLING && f->healthd_up && h->report.loaded_number >= target;
-    const bool is_new = h->flush_number != a->flush_number;
+    const bool is_new = h->flush_serial != a->serial;
     const bool is_repeat_due =
         h->flushes < FLUSHES_MAX && condition_has_lasted(h->flush_ns, l1_blocks_ms(f, FLUSH_L1_BLOCKS), f->now_ns);
     if (!is_wanted || !is_possible || !(is_new || is_repeat_due))
         return (struct holder_step){.action = HOLDER_WAIT};
     h->flushes = is_new ? 1 : h->flushes + 1;
-    h->flush_number = a->flush_number;
+    h->flush_serial = a->serial;
     h->flush_ns = f->now_ns;
     return (struct holder_step){.action = HOLDER_FLUSH};
 }
@@ -223,7 +225,8 @@ struct holder_step holder_advance(struct holder *h, const struct facts *f, const
 {
     if (f->opts->batcher_argv == NULL)
         return (struct holder_step){.action = HOLDER_WAIT};
-    const char *bar = find_bar(f, a);
+    condition_track(&h->blind_ns, !f->cluster.view_valid, f->now_ns);
+    const char *bar = find_bar(h, f, a);
     const bool is_by_hand = a->reason == ASSIGNED_BY_HAND;
     const enum batcher_fitness source = assess_source(f, is_by_hand);
     condition_track(&h->behind_ns, source == FITNESS_SOURCE_BEHIND, f->now_ns);

@@ -30,12 +30,13 @@ struct holder {
     uint64_t start_ns;         /* When the process was started, or the earliest time for the next start. */
     uint64_t safe_number;
     /* Since when each of these has held without interruption, or 0. */
+    uint64_t blind_ns;               /* The consensus page cannot be read. */
     uint64_t behind_ns;              /* The source is behind. */
     uint64_t silent_ns;              /* op-batcher could have called, and has not. */
     uint64_t idle_ns;                /* There is a block to load, and it has loaded none. */
     uint64_t overdue_ns;             /* Its channel is overdue, and the safe head stands. */
-    uint64_t flush_number, flush_ns; /* The target and the time of the last flush. */
-    unsigned flushes;                /* How often op-batcher was flushed for that target. */
+    uint64_t flush_serial, flush_ns; /* The assignment and the time of the last flush. */
+    unsigned flushes;                /* How often op-batcher was flushed for that assignment. */
 };
 
 enum holder_action { HOLDER_WAIT, HOLDER_START, HOLDER_STOP, HOLDER_FLUSH };

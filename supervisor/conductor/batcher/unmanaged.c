@@ -18,6 +18,7 @@ void unmanaged_on_calls(struct unmanaged_watch *u, const struct facts *f, const 
         u->twins_ns = f->now_ns;
     if (calls->loaded_number == 0)
         return;
+    u->load_ns = f->now_ns;
     u->report.advanced_at = max_u64(u->report.advanced_at, head);
     u->report.loaded_number = calls->loaded_number;
     u->report.loaded_s = f->wall_ms / 1000;
@@ -33,6 +34,18 @@ static void merge(struct unmanaged_batcher *own, const struct unmanaged_batcher 
     own->advanced_at = heard->advanced_at;
     own->loaded_number = heard->loaded_number;
     own->loaded_s = heard->loaded_s;
+}
+
+/* While the chain stands, only the leader can tell, and only if it has had the polls itself. */
+static bool has_stopped_polling(const struct unmanaged_watch *u, const struct facts *f,
+                                const struct page_server *leader)
+{
+    if (!cluster_is_led_here(&f->cluster))
+        return leader != NULL && leader->report.batcher.unmanaged.state == UNMANAGED_SILENT;
+    const bool has_had_polls = u->load_ns > max_u64(f->cluster.since_ns, f->rpcd.up_ns);
+    return has_had_polls && chain_view_safe_number(f) < f->cluster.last.head.number &&
+           block_id_equal(&f->node.health.unsafe_head, &f->cluster.last.head) &&
+           condition_has_lasted(u->call_ns, LIMIT_BATCHER_BEHIND_MS + LIMIT_BATCHER_CONFIRM_MS, f->now_ns);
 }
 
 static enum unmanaged_state judge(struct unmanaged_watch *u, const struct facts *f, bool has_holder)
@@ -52,7 +65,7 @@ static enum unmanaged_state judge(struct unmanaged_watch *u, const struct facts 
         u->report = (struct unmanaged_batcher){0};
     if (r->called_at == 0)
         return UNMANAGED_NONE;
-    if (condition_has_lasted(u->silent_ns, LIMIT_BATCHER_CONFIRM_MS, f->now_ns))
+    if (condition_has_lasted(u->silent_ns, LIMIT_BATCHER_CONFIRM_MS, f->now_ns) || has_stopped_polling(u, f, leader))
         return has_holder ? UNMANAGED_NONE : UNMANAGED_SILENT;
     const bool is_stuck = u->silent_ns == 0 && safe <= r->advanced_at + margin &&
                           condition_has_lasted(u->stuck_ns, LIMIT_BATCHER_CONFIRM_MS, f->now_ns);

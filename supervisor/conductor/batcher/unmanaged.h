@@ -16,6 +16,7 @@ struct unmanaged_watch {
     struct unmanaged_batcher report;
     unsigned calls;             /* How many calls have followed each other closely. A single one may be a person's. */
     uint64_t call_ns, twins_ns; /* When the last call arrived, and when two instances were last seen, or 0. */
+    uint64_t load_ns;           /* When it last loaded a block here, or 0. */
     /* Since when the chain has been well beyond report.called_at and report.advanced_at, or 0. */
     uint64_t silent_ns, stuck_ns;
 };

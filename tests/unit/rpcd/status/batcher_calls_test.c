@@ -24,12 +24,13 @@ static int start(void **state)
 static void a_poll_counts_only_from_the_loader(void **state)
 {
     (void)state;
-    assert_false(note(BATCHER_CALL_POLL, "10.0.0.1", 0, 1000));
+    assert_false(note(BATCHER_CALL_STATUS, "10.0.0.1", 0, 1000));
+    assert_false(note(BATCHER_CALL_LOAD, "10.0.0.3", 1, 1000));
     assert_true(note(BATCHER_CALL_LOAD, "10.0.0.1", 1, 1000));
     for (uint64_t number = 2; number <= 400; number++)
         assert_false(note(BATCHER_CALL_LOAD, "10.0.0.1", number, 1));
-    assert_false(note(BATCHER_CALL_POLL, "10.0.0.2", 0, 1000));
-    assert_true(note(BATCHER_CALL_POLL, "10.0.0.1", 0, 1000));
+    assert_false(note(BATCHER_CALL_STATUS, "10.0.0.2", 0, 1000));
+    assert_true(note(BATCHER_CALL_STATUS, "10.0.0.1", 0, 1000));
     assert_int_equal(sent.loaded_number, 400);
     assert_true(note(BATCHER_CALL_LOAD, "10.0.0.1", 400, 1000));
     assert_int_equal(sent.loaded_number, 0);
@@ -39,6 +40,7 @@ static void twins_differ_from_restarts(void **state)
 {
     (void)state;
     uint64_t head = 10;
+    assert_false(note(BATCHER_CALL_STATUS, "10.0.0.1", 0, 1000));
     for (int restart = 0; restart < 10; restart++, head += 30)
         for (uint64_t number = 1; number <= head; number++)
             if (note(BATCHER_CALL_LOAD, "10.0.0.1", number, number == 1 ? 30000 : 1) && sent.has_twins != 0)
@@ -56,10 +58,13 @@ static void a_member_that_hears_no_sequencer_stops_at_its_head(void **state)
     static struct page_consensus page = {.head_valid = 1, .head.number = 7, .server_count = 2};
     (void)state;
     page.servers[1].report.sequencing = 1;
-    assert_true(batcher_access_last_managed_block(&page, false) == UINT64_MAX);
+    assert_true(batcher_access_last_managed_block(&page, "a", true) == UINT64_MAX);
+    assert_int_equal(batcher_access_last_managed_block(&page, "a", false), 7);
     page.servers[1].report_age_ms = 5000;
-    assert_int_equal(batcher_access_last_managed_block(&page, false), 7);
-    assert_true(batcher_access_last_managed_block(&page, true) == UINT64_MAX);
+    page.servers[0].report.batcher.assignment = (struct batcher_assignment){.serial = 1, .holder = "a"};
+    assert_int_equal(batcher_access_last_managed_block(&page, "a", true), 7);
+    page.servers[1].report.batcher.assignment = (struct batcher_assignment){.serial = 2, .holder = "b"};
+    assert_int_equal(batcher_access_last_managed_block(&page, "a", true), 0);
 }
 
 int main(void)

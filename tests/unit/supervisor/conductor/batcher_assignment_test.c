@@ -141,6 +141,20 @@ static void orders_leave_no_holder(void **state)
     }
 }
 
+static void after_a_stop_even_a_drained_candidate_starts(void **state)
+{
+    (void)state;
+    view->is_batcher_stopped = 1;
+    assert_int_equal(seconds_until_change(0), 0);
+    report_of('a')->batcher.fitness = report_of('b')->batcher.fitness = FITNESS_NO_COMMAND;
+    report_of('c')->batcher.fitness = FITNESS_LEAVING;
+    view->servers[2].is_drained = 1;
+    unmanaged = UNMANAGED_WORKING;
+    view->is_batcher_stopped = 0;
+    assert_int_equal(seconds_until_change(0), 0);
+    assert_string_equal(a.known.holder, "c");
+}
+
 static void an_unmanaged_one_is_left_alone_until_the_window_closes(void **state)
 {
     (void)state;
@@ -186,6 +200,9 @@ static void requests_are_checked(void **state)
     f.cluster.leadership = LEADERSHIP_UNKNOWN;
     view->leader_id[0] = '\0';
     assert_int_equal(request(ADMIN_BATCHER_MOVE, "a"), OC_ENOTLEADER);
+    view->non_member_reason = 1;
+    assert_int_equal(request(ADMIN_BATCHER_TAKE, ""), OC_ECONFLICT);
+    view->non_member_reason = 0;
     assert_int_equal(request(ADMIN_BATCHER_TAKE, ""), 0);
     assert_string_equal(a.known.holder, "a");
     f.cluster.leadership = LEADERSHIP_HERE;
@@ -200,6 +217,7 @@ int main(void)
         cmocka_unit_test_setup(moves_for_failures_try_everyone_and_back_off, start_on_b),
         cmocka_unit_test_setup(a_leader_that_wakes_up_judges_nobody, start_on_b),
         cmocka_unit_test_setup(a_follower_counts_and_a_new_leader_inherits, start_empty),
+        cmocka_unit_test_setup(after_a_stop_even_a_drained_candidate_starts, start_on_b),
         cmocka_unit_test_setup(orders_leave_no_holder, start_on_b),
         cmocka_unit_test_setup(an_unmanaged_one_is_left_alone_until_the_window_closes, start_empty),
         cmocka_unit_test_setup(the_assignment_ends_when_somebody_else_posts, start_on_b),

@@ -49,11 +49,13 @@ static void it_outlasts_the_faults_of_others(void **state)
 {
     (void)state;
     f.controls.orders.is_drained = 1;
-    f.healthd_up = f.rpcd.is_up = f.node.is_checked = f.cluster.view_valid = false;
+    f.healthd_up = f.rpcd.is_up = f.node.is_checked = false;
     f.node.health = (struct msg_health){0};
     memset(view, 0, sizeof *view);
     behaviour = SILENT;
     wait_s(600);
+    f.cluster.view_valid = false;
+    assert_int_equal(ms_until(HOLDER_STOP, 60), 12000);
 }
 
 static void it_is_killed_when_unwanted_or_outdated(void **state)
@@ -156,7 +158,11 @@ static void a_flush_waits_for_its_block_and_ends(void **state)
     for (int i = 0; i < 4; i++)
         assert_int_equal(ms_until(HOLDER_FLUSH, 100), 48000);
     assert_int_equal(ms_until(HOLDER_FLUSH, 1000), -1);
+    /* A halted chain has the same head at the next request. */
+    a.serial++;
+    assert_int_equal(ms_until(HOLDER_FLUSH, 0), 0);
     a.flush_number = SAFE;
+    a.serial++;
     memset(view, 0, sizeof *view);
     assert_int_equal(ms_until(HOLDER_FLUSH, 100), -1);
 }

@@ -55,9 +55,22 @@ static void a_stall_is_not_its_fault(void **state)
 {
     (void)state;
     assert_int_equal(run(30, 1, LOADS), UNMANAGED_WORKING);
-    assert_int_equal(run(3600, 0, SILENT), UNMANAGED_WORKING);
+    assert_int_equal(run(3600, 0, POLLS), UNMANAGED_WORKING);
     assert_int_equal(run(10, 360, SILENT), UNMANAGED_WORKING);
     assert_int_equal(run(100, 1, LOADS), UNMANAGED_WORKING);
+}
+
+static void its_end_shows_during_a_halt_to_the_leader_that_had_its_calls(void **state)
+{
+    (void)state;
+    assert_int_equal(run(30, 1, LOADS), UNMANAGED_WORKING);
+    assert_int_equal(run(80, 0, SILENT), UNMANAGED_SILENT);
+    f.cluster.since_ns = f.now_ns;
+    assert_int_equal(run(600, 0, SILENT), UNMANAGED_WORKING);
+    f.cluster.leadership = LEADERSHIP_ELSEWHERE;
+    view->leader_id[0] = 'b';
+    report_of('b')->batcher.unmanaged.state = UNMANAGED_SILENT;
+    assert_int_equal(run(1, 0, SILENT), UNMANAGED_SILENT);
 }
 
 static void only_one_that_has_loaded_can_fail_to(void **state)
@@ -87,6 +100,7 @@ int main(void)
         cmocka_unit_test_setup(single_calls_mean_nothing, start),
         cmocka_unit_test_setup(silence_shows_within_two_minutes_and_ends_with_its_cause, start),
         cmocka_unit_test_setup(a_stall_is_not_its_fault, start),
+        cmocka_unit_test_setup(its_end_shows_during_a_halt_to_the_leader_that_had_its_calls, start),
         cmocka_unit_test_setup(only_one_that_has_loaded_can_fail_to, start),
         cmocka_unit_test_setup(a_member_that_saw_no_call_knows_from_the_others, start),
     };

@@ -74,7 +74,7 @@ static void what_op_batcher_gets(void **state)
 
 static void op_node_does_not_get_the_key(void **state)
 {
-    char **env = child_environment_build_node((char *[]){"OP_BATCHER_PRIVATE_KEY=k", NULL}, NULL, false, true);
+    char **env = child_environment_build_node((char *[]){"OP_BATCHER_PRIVATE_KEY=k", NULL}, NULL, false);
     (void)state;
     assert_null(env_find(env, "OP_BATCHER_PRIVATE_KEY"));
     free(env);
@@ -106,6 +106,8 @@ static void what_is_refused(void **state)
         {"start.sh --rpc.addr=0.0.0.0", NULL, NULL, "must listen on 127.0.0.1"},
         {"start.sh --rpc.port=0", NULL, NULL, "fixed port"},
         {"start.sh --rpc.port=8545", NULL, NULL, "port 8545"},
+        {"start.sh --rpc.port=9545", NULL, NULL, "port 9545"},
+        {"start.sh --poll-interval=2m", NULL, NULL, "at most 30s"},
         {"start.sh --max-channel-duration=5h", NULL, NULL, "whole number"},
         {"start.sh", "--raft.witness", NULL, "--raft.witness"},
         {"", "--batcher.user=x", NULL, "there is no --batcher.command"},

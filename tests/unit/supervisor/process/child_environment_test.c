@@ -15,7 +15,7 @@ static void op_node_comes_up_stopped(void **state)
                            "OP_NODE_L1_ETH_RPC=http://l1",
                            "OP_CONDUCTOR_RPC_PORT=1",
                            NULL};
-    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", false, false);
+    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", false);
 
     (void)state;
     assert_non_null(env);
@@ -35,7 +35,7 @@ static void op_node_logs_json_when_we_do(void **state)
 
     (void)state;
     for (int json = 0; json < 2; json++) {
-        char **env = child_environment_build_node(given, "http://127.0.0.1:8545", json == 1, false);
+        char **env = child_environment_build_node(given, "http://127.0.0.1:8545", json == 1);
 
         assert_non_null(env);
         const char *format = env_find(env, "OP_NODE_LOG_FORMAT");
@@ -50,7 +50,7 @@ static void op_node_logs_json_when_we_do(void **state)
 static void every_client_starts_stopped_and_finds_its_conductor(void **state)
 {
     char *const given[] = {"KONA_NODE_SEQUENCER_STOPPED=false", "A=b", "KONA_NODE_SEQUENCER_STOPPED=false", NULL};
-    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", false, false);
+    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", false);
 
     (void)state;
     assert_non_null(env);
@@ -66,7 +66,7 @@ static void variables_set_by_the_operator_stay(void **state)
 {
     char *const given[] = {"OP_NODE_CONDUCTOR_RPC=http://other:1", "OP_NODE_CONDUCTOR_ENABLED=true",
                            "OP_NODE_LOG_FORMAT=logfmt", NULL};
-    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", true, false);
+    char **env = child_environment_build_node(given, "http://127.0.0.1:8545", true);
     size_t n = 0;
 
     (void)state;
