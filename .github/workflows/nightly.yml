@@ -51,7 +51,9 @@ jobs:
 
       - name: Run the tests with the marker nightly
         if: matrix.campaign == 'tests'
-        run: tests/check --nightly
+        run: |
+          apt-get install -y --no-install-recommends haproxy
+          tests/check --nightly
       - name: Keep the results, and the logs of failed tests
         if: failure() && matrix.campaign == 'tests'
         uses: actions/upload-artifact@v7

@@ -33,7 +33,8 @@ def may_start_publishing(hosts: list[Host]) -> bool:
 
 def can_get_leadership(name: str, hosts: list[Host]) -> bool:
     """Whether the member leads or is ready to, and no transfer is in progress. An unlisted member counts as ready."""
-    is_ready = all(host.reason == "ready" for host in hosts if host.name == name and not host.ssh_error)
+    is_ready = all(host.reason == "ready" and not host.status.rereads_l1
+                   for host in hosts if host.name == name and not host.ssh_error)
     is_moving = not find_leader(hosts) or any(host.status.is_transferring for host in hosts)
     return not is_moving and (is_ready or find_leader(hosts) == name)
 

@@ -80,6 +80,7 @@ class Status:
     lacks_conductor: bool = False  # Its op-node runs without --conductor.enabled.
     manages_node: bool = False
     is_syncing: bool = False  # Its execution client says so.
+    rereads_l1: bool = False  # Its op-node has just started, and would stall as the leader.
     consensus_head: int | None = None
     node_head: int | None = None
     block_time_ms: int = 0
@@ -181,6 +182,7 @@ def parse_status(status: dict[str, Any]) -> Status:
         outside=text("outside"), outside_reason=text("outside_reason"),
         is_replica=bool(status.get("replica")), is_paused=bool(status.get("paused")),
         is_stopped=bool(status.get("stopped")) or any(node["state"] == "down" for node in nodes),
+        rereads_l1=bool(status.get("rereads_l1")),
         is_transferring=bool(status.get("transferring")), is_halted=bool(status.get("halt")),
         is_shadowing=inner("shadow", "mode") not in (None, "off"), sequences=bool(status.get("sequencer_active")),
         lacks_conductor=status.get("conductor_enabled") is False, manages_node=bool(nodes),
