@@ -142,7 +142,7 @@ def hard_fork(op):
         stack.call(op.leader, "conductor_restartBatcher")
         op.expect("an op-batcher that lacks the fork", starts.count, 30)
         op.safe_passes(time.time(), "posted")
-    restart_op_nodes(op)
+    op.ctl("node", "restart", "--rolling", "--grace", "3")
     op.outcome.figures["spare_s"] = time_s - time.time()
     op.require(time.time() < time_s, "the fork activated before the op-nodes had it")
     time.sleep(max(0, time_s - time.time()))
