@@ -171,7 +171,10 @@ def flush(op):
     """with a channel of an hour, flush returns when the head is safe, also in a halt"""
     op.may_stand = True
     op.holder()
-    op.require(not until(op.safe.number, QUIET_S), "op-batcher posts without a flush")
+    op.expect("the flush of the first start", op.safe.number, SAFE_STANDS_MAX_S)
+    time.sleep(QUIET_S)  # That flush may have been repeated.
+    first = op.safe.number()
+    op.require(not until(lambda: op.safe.number() > first, QUIET_S), "op-batcher posts without a flush")
     for is_halted in False, True:
         if is_halted:
             op.goes_on()

@@ -240,8 +240,9 @@ def op_batcher_forgets_discarded_blocks_and_old_forks(s):
     """It is restarted for both. Its channel lasts for a third of the window, so only a flush posts anything."""
     b = s.c.batchers
     holder = b.wait_holder()
+    cl.wait_for(lambda: b.events("posted"), 20, "the flush of the first start")
     s.wait_moving(15)
-    assert starts(s)[0]["channel_duration"] == 1200 and not b.events("posted")
+    assert starts(s)[0]["channel_duration"] == 1200 and len(b.events("posted")) <= len(b.events("flushed"))
     with restarted_in_place(s, holder, 30):
         s.c.reorg_l1(2)
     s.wait_moving(5)

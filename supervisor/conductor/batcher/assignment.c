@@ -48,6 +48,8 @@ static void assign(struct assignment_state *a, const struct facts *f, const char
                                       .flush_number = a->known.flush_number,
                                       .reason = reason,
                                       .failed_moves = reason == ASSIGNED_FAILING ? a->known.failed_moves + 1 : 0};
+    if (a->known.reason == ASSIGNED_NEVER)
+        next.flush_number = f->cluster.last.head.number;
     snprintf(next.holder, sizeof next.holder, "%s", holder);
     adopt(a, &next);
 }

@@ -16,6 +16,9 @@
  * * Two members issue the same serial, such as the leader and an operator on a cut-off member. The names break the tie.
  * * All other members restart while the holder is frozen. The serial begins with the Raft term, so that the holder's
  *   old assignment does not outrank their new one.
+ * * All members restart while a flush is pending, as after force-new-cluster. A first assignment therefore flushes.
+ * That also shows a wrong key or an empty account within minutes of the set-up, and not at the end of the first
+ * channel.
  * * op-batcher fails everywhere, for a cause that no move cures. Each move for a failure doubles the wait for the next.
  */
 #ifndef OC_SUPERVISOR_CONDUCTOR_BATCHER_ASSIGNMENT_H

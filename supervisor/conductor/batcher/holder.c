@@ -127,7 +127,8 @@ static uint64_t l1_blocks_ms(const struct facts *f, uint64_t count)
     return count * min_u64(block_ms != 0 ? block_ms : UINT64_MAX, L1_SLOT_S * 1000);
 }
 
-static void track_progress(struct holder *h, const struct facts *f, enum batcher_fitness source)
+static void track_progress(struct holder *h, const struct facts *f, const struct batcher_assignment *a,
+                           enum batcher_fitness source)
 {
     const struct msg_health *health = &f->node.health;
     const bool is_served = h->phase == PHASE_CALLING && source == FITNESS_FULL;
@@ -139,8 +140,9 @@ static void track_progress(struct holder *h, const struct facts *f, enum batcher
     /* op-batcher counts its channel's duration from the safe head's L1 origin, as the window does. */
     const struct sequencing_window w =
         is_served ? sequencing_window_find(&f->cluster.view) : (struct sequencing_window){0};
-    const bool is_overdue =
-        w.unsafe_blocks > 0 && w.used > h->report.channel_duration && w.safe_number <= h->safe_number;
+    const bool is_due =
+        w.used > h->report.channel_duration || (h->flush_serial != 0 && w.safe_number < min_u64(a->flush_number, head));
+    const bool is_overdue = w.unsafe_blocks > 0 && is_due && w.safe_number <= h->safe_number;
     condition_track(&h->overdue_ns, is_overdue, f->now_ns);
     h->safe_number = w.safe_number;
     if (has_run_for(h, f, LIMIT_BATCHER_STABLE_MS))
@@ -230,7 +232,7 @@ struct holder_step holder_advance(struct holder *h, const struct facts *f, const
     const bool is_by_hand = a->reason == ASSIGNED_BY_HAND;
     const enum batcher_fitness source = assess_source(f, is_by_hand);
     condition_track(&h->behind_ns, source == FITNESS_SOURCE_BEHIND, f->now_ns);
-    track_progress(h, f, source);
+    track_progress(h, f, a, source);
     /* A source that stays behind is used after all, because paying twice is better than missing the window. Without the
      * consensus page, the orders are unknown. */
     const bool has_source = source == FITNESS_FULL ||

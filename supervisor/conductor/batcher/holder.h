@@ -34,7 +34,7 @@ struct holder {
     uint64_t behind_ns;              /* The source is behind. */
     uint64_t silent_ns;              /* op-batcher could have called, and has not. */
     uint64_t idle_ns;                /* There is a block to load, and it has loaded none. */
-    uint64_t overdue_ns;             /* Its channel is overdue, and the safe head stands. */
+    uint64_t overdue_ns;             /* Its channel is overdue or was flushed, and the safe head stands. */
     uint64_t flush_serial, flush_ns; /* The assignment and the time of the last flush. */
     unsigned flushes;                /* How often op-batcher was flushed for that assignment. */
 };

@@ -33,6 +33,8 @@ static int start_on_b(void **state)
     (void)start_empty(state);
     assert_int_equal(seconds_until_change(60), 15);
     assert_string_equal(a.known.holder, "b");
+    assert_int_equal(a.known.flush_number, HEAD);
+    set_head(HEAD + 1);
     return 0;
 }
 
@@ -193,7 +195,7 @@ static void requests_are_checked(void **state)
     assert_int_equal(request(ADMIN_BATCHER_TAKE, ""), OC_ECONFLICT);
     assert_int_equal(request(ADMIN_BATCHER_MOVE, "b"), 0);
     assert_int_equal(request(ADMIN_BATCHER_FLUSH, ""), 0);
-    assert_int_equal(a.known.flush_number, HEAD);
+    assert_int_equal(a.known.flush_number, HEAD + 1);
     assert_int_equal(a.known.run, run);
     assert_int_equal(request(ADMIN_BATCHER_RESTART, ""), 0);
     assert_true(a.known.run > run && a.known.holder[0] == 'b');

@@ -158,6 +158,7 @@ static void a_flush_waits_for_its_block_and_ends(void **state)
     for (int i = 0; i < 4; i++)
         assert_int_equal(ms_until(HOLDER_FLUSH, 100), 48000);
     assert_int_equal(ms_until(HOLDER_FLUSH, 1000), -1);
+    assert_int_equal(h.report.state, BATCHER_NOT_LANDING);
     /* A halted chain has the same head at the next request. */
     a.serial++;
     assert_int_equal(ms_until(HOLDER_FLUSH, 0), 0);
