@@ -227,7 +227,9 @@ struct holder_step holder_advance(struct holder *h, const struct facts *f, const
 {
     if (f->opts->batcher_argv == NULL)
         return (struct holder_step){.action = HOLDER_WAIT};
-    condition_track(&h->blind_ns, !f->cluster.view_valid, f->now_ns);
+    /* A consensus worker that keeps crashing shows a page now and then, but hears nothing of the successor. */
+    const bool is_replaced = condition_has_lasted(h->blind_ns, LIMIT_BATCHER_GONE_MS, f->now_ns);
+    condition_track(&h->blind_ns, !f->cluster.view_valid || (is_replaced && !chain_view_has_leader(f)), f->now_ns);
     const char *bar = find_bar(h, f, a);
     const bool is_by_hand = a->reason == ASSIGNED_BY_HAND;
     const enum batcher_fitness source = assess_source(f, is_by_hand);

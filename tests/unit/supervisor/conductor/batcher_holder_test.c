@@ -56,6 +56,14 @@ static void it_outlasts_the_faults_of_others(void **state)
     wait_s(600);
     f.cluster.view_valid = false;
     assert_int_equal(ms_until(HOLDER_STOP, 60), 12000);
+    holder_on_exit(&h, &f, "killed");
+    const uint64_t now_ns = f.now_ns;
+    reset_facts();
+    f.now_ns = now_ns;
+    view->leader_id[0] = '\0';
+    wait_s(60);
+    view->leader_id[0] = 'b';
+    assert_int_equal(ms_until(HOLDER_START, 0), 0);
 }
 
 static void it_is_killed_when_unwanted_or_outdated(void **state)
