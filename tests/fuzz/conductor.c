@@ -14,6 +14,7 @@ static struct {
     uint64_t now_ns;
     uint64_t asked; /* the newest request to a worker */
     bool up[ROLE_RPCD + 1];
+    bool has_batcher, is_batcher_killed;
     struct page_consensus page;
 } world;
 
@@ -53,6 +54,22 @@ static void on_kill(void *ctx, const char *why, bool disables_el_sync, bool want
     (void)disables_el_sync;
     if (why == NULL)
         fail("op-node is killed without a reason", 0, 0);
+}
+
+static void on_batcher_start(void *ctx, uint64_t channel_duration)
+{
+    (void)ctx;
+    if (world.has_batcher || channel_duration == 0)
+        fail("op-batcher is started twice, or without a channel duration", world.has_batcher, channel_duration);
+    world.has_batcher = true;
+}
+
+static void on_batcher_stop(void *ctx, const char *why)
+{
+    (void)ctx;
+    if (!world.has_batcher || why == NULL)
+        fail("op-batcher is killed without a process or a reason", world.has_batcher, 0);
+    world.is_batcher_killed = true;
 }
 
 static int on_worker_restart(void *ctx, enum proc_role role)
@@ -133,6 +150,10 @@ static void step(struct input *in)
 {
     static const enum proc_role ROLES[] = {ROLE_CONSENSUS, ROLE_HEALTHD, ROLE_RPCD};
     const uint8_t what = take_byte(in);
+    if (world.is_batcher_killed) {
+        world.has_batcher = world.is_batcher_killed = false;
+        conductor_on_batcher_exit(world.conductor, world.now_ns, "killed");
+    }
     switch (what % CONDUCTOR_STEPS) {
     case CONDUCTOR_MILLISECONDS:
         pass_time(what);
@@ -153,8 +174,18 @@ static void step(struct input *in)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct conductor_io IO = {NULL,     on_send,           on_node,    on_node,          on_node,
-                                           on_kill,  on_worker_restart, on_publish, on_stop_finished, on_wall_ms,
+    static const struct conductor_io IO = {NULL,
+                                           on_send,
+                                           on_node,
+                                           on_node,
+                                           on_node,
+                                           on_kill,
+                                           on_batcher_start,
+                                           on_batcher_stop,
+                                           on_worker_restart,
+                                           on_publish,
+                                           on_stop_finished,
+                                           on_wall_ms,
                                            on_record};
     static char *argv[] = {(char *)"op-node", NULL};
     struct options options = {.server_id = "a",
@@ -165,6 +196,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input in = {data, data + size};
     log_set_sink(discard_line, NULL);
     options.node_argv = (take_byte(&in) & 1) != 0 ? argv : NULL;
+    options.batcher_argv = options.node_argv;
+    world.has_batcher = world.is_batcher_killed = false;
     world.now_ns = 1000 * MS_NS;
     world.asked = 0;
     memset(&world.page, 0, sizeof world.page);

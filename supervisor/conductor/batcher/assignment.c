@@ -17,7 +17,8 @@ static bool is_heard(const struct page_server *s)
 
 static enum batcher_fitness fitness_of(const struct page_server *s)
 {
-    return is_heard(s) ? (enum batcher_fitness)s->report.batcher.fitness : FITNESS_UNREPORTED;
+    const uint32_t fitness = s->report.batcher.fitness;
+    return is_heard(s) && fitness < FITNESS_COUNT ? (enum batcher_fitness)fitness : FITNESS_UNREPORTED;
 }
 
 static bool has_holder(const struct assignment_state *a)

@@ -107,6 +107,8 @@ static const struct value_case value_cases[] = {
     {"node.hang-timeout", "90s", "90", NULL},
     {"node.restart-delay-max", "250ms", "250", NULL},
     {"node.user", "nobody", NULL, "--node.command op-node"},
+    {"batcher.command", "/usr/bin/start-batcher", NULL, NULL},
+    {"batcher.user", "nobody", NULL, "--batcher.command start-batcher"},
     {"healthcheck.interval", "2", "two", NULL},
     {"healthcheck.unsafe-interval", "500ms", "1.5", NULL},
     {"healthcheck.safe-enabled", "1", "on", NULL},
