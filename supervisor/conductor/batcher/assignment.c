@@ -253,11 +253,10 @@ void assignment_review(struct assignment_state *a, const struct facts *f, enum u
     const struct page_consensus *view = &f->cluster.view;
     if (!leads(f) || (a->known.reason == ASSIGNED_NEVER && !has_candidate(view)))
         return;
-    if (!has_holder(a) && !has_candidate(view))
-        review_vacancy(a, f, unmanaged);
-    else if (view->is_batcher_stopped != 0)
+    const bool is_managed = has_holder(a) || has_candidate(view);
+    if (is_managed && view->is_batcher_stopped != 0)
         vacate(a, f, VACANT_STOPPED);
-    else if (view->withholds_blocks != 0)
+    else if (is_managed && view->withholds_blocks != 0)
         vacate(a, f, VACANT_WITHHELD);
     else if (has_holder(a))
         review_holder(a, f);
