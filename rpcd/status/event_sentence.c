@@ -290,6 +290,14 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
                  r->code != 0 ? "turning op-node's recover mode on: the sequencing window has expired"
                               : "turned op-node's recover mode off: batches reach L1 in time again");
         return;
+    case RECORDED_SAFE_STALL:
+        snprintf(ret, size, "the safe head %s at block %" PRIu64 ": %s",
+                 strcmp(r->subject, "ended") == 0 ? "has advanced after it stood" : "stands still", r->head.number,
+                 r->text);
+        return;
+    case RECORDED_MILESTONE:
+        snprintf(ret, size, "%s: %s", r->subject, r->text);
+        return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");
         return;

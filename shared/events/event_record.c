@@ -26,7 +26,7 @@ void event_get_by(const struct event_record *r, char ret[WHO_SIZE])
 {
     if (r->kind == RECORDED_OPERATOR)
         copy_who(ret, r->request.by);
-    else if (r->kind == RECORDED_ORDER)
+    else if (r->kind == RECORDED_ORDER || r->kind == RECORDED_MILESTONE)
         copy_who(ret, r->detail);
     else
         copy_who(ret, "");
@@ -65,6 +65,8 @@ bool event_belongs_in_history(const struct event_record *r)
         {RECORDED_HOLE, NULL},
         {RECORDED_HOLE_END, NULL},
         {RECORDED_RECOVER_MODE, NULL},
+        {RECORDED_SAFE_STALL, NULL},
+        {RECORDED_MILESTONE, NULL},
         {RECORDED_HEAD, "rewound"},
         {RECORDED_HEAD, "withdrawn"},
         {RECORDED_HEAD, "adopted"},

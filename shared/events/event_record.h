@@ -57,7 +57,12 @@
  *   SEQUENCER     The chain has changed to this node's blocks, beginning with block `count`. `subject` is the member
  *                 that built the previous block, or "" if that is unknown. `duration_us` is the gap after `head`, or 0
  *                 if that is unknown. `text`, `detail` and `code` are those of STALL.
- *   RECOVER_MODE  This conductor is turning op-node's recover mode on (`code` 1), or has turned it off (`code` 0). */
+ *   RECOVER_MODE  This conductor is turning op-node's recover mode on (`code` 1), or has turned it off (`code` 0).
+ *   SAFE_STALL    op-batcher did not post, so the safe head stood still at `head` for `duration_us`. `subject` is
+ *                 "ongoing" or "ended". `text` is the cause, and `detail` the name of the cause.
+ *   MILESTONE     Something has changed that does no harm by itself. `subject` is one of the MILESTONE_ names below,
+ *                 `text` says what has happened, and `detail` names the caller, if there was one. Several members may
+ *                 record one milestone if they agree on `subject`, `text` and a `count` other than 0. */
 #define EVENT_KINDS(X)                                                                                                 \
     X(STARTED, "started")                                                                                              \
     X(STOPPING, "stopping")                                                                                            \
@@ -85,7 +90,9 @@
     X(HOLE, "hole")                                                                                                    \
     X(HOLE_END, "hole_end")                                                                                            \
     X(SEQUENCER, "sequencer_change")                                                                                   \
-    X(RECOVER_MODE, "recover_mode")
+    X(RECOVER_MODE, "recover_mode")                                                                                    \
+    X(SAFE_STALL, "safe_head_stall")                                                                                   \
+    X(MILESTONE, "milestone")
 
 enum event_kind {
     RECORDED_NONE,
@@ -95,6 +102,17 @@ enum event_kind {
         EVENT_KIND_COUNT
 };
 
+/* The subjects of milestones. All but the last are also kinds of line in `conductorctl history`. */
+#define MILESTONE_BATCHER "batcher" /* op-batcher has moved. */
+#define MILESTONE_FORK "fork"       /* A hard fork has activated. */
+#define MILESTONE_MEMBERS "members"
+#define MILESTONE_VERSION "version" /* A member runs another version of the conductor or of a client. */
+#define MILESTONE_DEPLOY "deploy"
+#define MILESTONE_ORDER "order" /* An operator has given an order that has no line of its own, such as a drain. */
+/* The leader is about to transfer leadership on request. `text` is only the caller's reason, which may be empty. The
+ * change of sequencer that follows shows it. */
+#define MILESTONE_TRANSFER "transfer"
+
 /* The evidence in an unsafe_head event whose code is not 0. This struct shares its bytes with the text field `detail`
  * of struct event_record, so a release that predates the struct shows only the first field, the voters' names. */
 struct event_evidence {
@@ -103,6 +121,15 @@ struct event_evidence {
     /* The block or L1 origin that the evidence speaks against, and the block that was found instead. The comments of
      * enum evidence_kind give the exact meaning for each kind. */
     struct block_id lost, found;
+    uint64_t log_index; /* The log entry that has moved the head. It is 0 in the records of 0.6.0. */
+};
+
+/* The end of a sequencer_change event. This struct shares its bytes with the text field `detail`. */
+struct event_change {
+    char cause[TEXT_SIZE];
+    /* The key of the newest record that the previous sequencer was known to have, or 0. Whoever has a copy of that
+     * record has all that it has recorded as the sequencer (history_record.h). */
+    uint64_t predecessor_key;
 };
 
 /* The parameters and the caller of the request in an operator event. This struct shares its bytes with the text field
@@ -135,9 +162,10 @@ struct event_record {
         char detail[EVENT_DETAIL_SIZE]; /* Free text, which may have several lines. */
         struct event_evidence evidence;
         struct event_request request;
+        struct event_change change;
     };
-    uint32_t reserved2;
-    uint32_t checksum; /* The CRC-32C of all preceding bytes of the record. */
+    uint32_t has_cluster_time; /* In the history: `wall_ms` is the time of a majority, and not of one clock. */
+    uint32_t checksum;         /* The CRC-32C of all preceding bytes of the record. */
 };
 _Static_assert(sizeof(struct event_record) == EVENT_RECORD_BYTES, "records have one size");
 _Static_assert(sizeof(struct event_evidence) < EVENT_DETAIL_SIZE, "the detail ends with a NUL");

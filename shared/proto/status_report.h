@@ -96,6 +96,7 @@ struct msg_status_report {
     struct payload_holdings payloads; /* Consensus sets this field. */
     struct batcher_report batcher;
     uint64_t proxy_polls; /* An enum proxy_polls. */
+    uint64_t history_key; /* The key of the newest record in the sender's history (shared/events/history_record.h). */
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

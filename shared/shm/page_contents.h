@@ -262,8 +262,9 @@ struct page_supervisor {
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes; /* The log bytes that are not yet written to standard output. */
     uint64_t is_replica;
-    uint64_t is_batcher_by_hand; /* An operator has started op-batcher here, and no leader has confirmed that. */
-    uint64_t holes_total;        /* The holes that this node has recorded as leader. */
+    int64_t cluster_time_lead_ms; /* The time of a majority minus the monotonic time, or 0 if it is unknown. */
+    uint64_t is_batcher_by_hand;  /* An operator has started op-batcher here, and no leader has confirmed that. */
+    uint64_t holes_total;         /* The holes that this node has recorded as leader. */
     uint64_t is_stalled;
     int64_t stalled_since_ms;        /* With is_stalled, the time of the last block in CLOCK_MONOTONIC. */
     uint64_t last_stall_us;          /* The length of the last stall that this node ended, or 0 if there was none. */

@@ -48,6 +48,8 @@ struct conductor_io {
     /* Appends an event to the conductor's history, and fills in the event's sequence, run, times and checksum. This
      * callback may be NULL. */
     void (*record)(void *ctx, uint64_t now_ns, struct event_record *record);
+    /* Returns the key of the newest record in the history. This callback may be NULL. */
+    uint64_t (*history_key)(void *ctx);
 };
 
 struct conductor;

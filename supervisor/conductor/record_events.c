@@ -9,13 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-void events_put(struct conductor *c, struct event_record *r)
-{
-    r->term = c->facts.cluster.last.term;
-    if (c->io.record != NULL)
-        c->io.record(c->io.ctx, c->facts.now_ns, r);
-}
-
 /* ---- state changes ---- */
 
 /* Stores `state` as the last state for this kind of event, and returns whether it differs from the previous one. The

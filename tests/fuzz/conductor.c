@@ -186,7 +186,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                            on_publish,
                                            on_stop_finished,
                                            on_wall_ms,
-                                           on_record};
+                                           on_record,
+                                           NULL};
     static char *argv[] = {(char *)"op-node", NULL};
     struct options options = {.server_id = "a",
                               .election_timeout_ms = 300,

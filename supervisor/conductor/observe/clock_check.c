@@ -61,6 +61,8 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
     }
     if (now_ns >= clock->changed_ns + LIMIT_UNREACHABLE_MS * MS_NS)
         clock->stays_wrong = clock->is_wrong;
+    if (clock_check_knows_time(clock) && (!clock->is_wrong || clock->stays_wrong))
+        clock->cluster_time_lead_ms = (int64_t)(wall_ms - now_ns / MS_NS) - (clock->is_wrong ? clock->offset_ms : 0);
 }
 
 void clock_check_on_healthd(struct clock_check *clock)

@@ -27,6 +27,9 @@ struct clock_check {
      * stale. */
     bool healthd_is_informed;
     uint64_t informed_ns; /* When is_wrong was last sent to healthd. */
+    /* By how much the time of a majority was ahead of the monotonic clock when it was last known, or 0. Unlike
+     * `offset_ms`, it stays right if this machine's clock jumps or the other members fall silent. */
+    int64_t cluster_time_lead_ms;
 };
 
 static inline bool clock_check_is_confirmed(const struct clock_check *clock)
@@ -38,6 +41,12 @@ static inline bool clock_check_is_confirmed(const struct clock_check *clock)
 static inline bool clock_check_knows_time(const struct clock_check *clock)
 {
     return clock->has_two_peers || clock->has_confirmed_peer;
+}
+
+/* Returns the time of a majority, or 0 if it has not been known since the start. */
+static inline uint64_t clock_check_cluster_time_ms(const struct clock_check *clock, uint64_t now_ns)
+{
+    return clock->cluster_time_lead_ms != 0 ? now_ns / MS_NS + (uint64_t)clock->cluster_time_lead_ms : 0;
 }
 
 void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns);
