@@ -258,8 +258,9 @@ static void check_refusal(struct doctor_report *r, const struct member_status *m
                                      "take this member out of op-batcher's URLs, and restart op-batcher"},
     };
     if (m->is_current && m->batcher.refusal != BATCHER_REFUSED_NOTHING)
-        doctor_add(r, DOCTOR_WARNING, FINDING_BATCHER_REFUSED, rows[m->batcher.refusal].fix,
-                   "%s refuses calls that look like op-batcher's, because %s", m->id, rows[m->batcher.refusal].cause);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_BATCHER_REFUSED, rows[m->batcher.refusal].fix,
+                         "%s refuses calls that look like op-batcher's, because %s", m->id,
+                         rows[m->batcher.refusal].cause);
 }
 
 static void check_candidates(struct doctor_report *r, const struct conductor_status *s)

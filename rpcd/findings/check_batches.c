@@ -120,14 +120,15 @@ static void check_miner_api(struct doctor_report *r, const struct conductor_stat
     if (!m->is_current || m->miner_error == 0)
         return;
     if (s->batcher.is_managed)
-        doctor_add(r, DOCTOR_WARNING, FINDING_MINER_API_FAILING, "make its --execution.rpc serve the miner API",
-                   "the execution client of %s has answered miner_setMaxDASize with the error %d%s. The managed "
-                   "op-batcher keeps running, but cannot throttle that member's blocks, so its backlog can grow while "
-                   "that member leads",
-                   m->id, m->miner_error, m->miner_error == METHOD_NOT_FOUND ? " (method not found)" : "");
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_MINER_API_FAILING, "make its --execution.rpc serve the miner API",
+            "the execution client of %s has answered miner_setMaxDASize with the error %d%s. The managed "
+            "op-batcher keeps running, but cannot throttle that member's blocks, so its backlog can grow while "
+            "that member leads",
+            m->id, m->miner_error, m->miner_error == METHOD_NOT_FOUND ? " (method not found)" : "");
     else
-        doctor_add(
-            r, DOCTOR_WARNING, FINDING_MINER_API_FAILING,
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_MINER_API_FAILING,
             "make its --execution.rpc serve the miner API and remove --rpc.enable-proxy=false, or take this member out "
             "of op-batcher's URLs. Then "
             "start op-batcher again",

@@ -190,17 +190,18 @@ static void check_log_tail(struct doctor_report *r, const struct conductor_statu
         if (m->is_awaited)
             phrase_list(names, sizeof names, ", ", m->id);
     if (s->is_unchecked_copy) {
-        doctor_add(r, DOCTOR_ERROR, FINDING_LOST_LOG_TAIL, start_them,
-                   "this node's Raft storage is a file copy, which may lack entries and votes. It does not vote until "
-                   "the other voters have a leader, or until it reaches these nodes: %s",
-                   names);
+        doctor_add_about(
+            r, s->node, DOCTOR_ERROR, FINDING_LOST_LOG_TAIL, start_them,
+            "this node's Raft storage is a file copy, which may lack entries and votes. It does not vote until "
+            "the other voters have a leader, or until it reaches these nodes: %s",
+            names);
         return;
     }
-    doctor_add(r, s->has_leader ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_LOST_LOG_TAIL,
-               s->has_leader ? "wait: the leader replicates the missing entries again" : start_them,
-               "this node has lost the tail of its Raft log, up to entry %" PRIu64
-               ". It votes only for a candidate that has those entries until it reaches these nodes: %s",
-               s->lost_index, names);
+    doctor_add_about(r, s->node, s->has_leader ? DOCTOR_WARNING : DOCTOR_ERROR, FINDING_LOST_LOG_TAIL,
+                     s->has_leader ? "wait: the leader replicates the missing entries again" : start_them,
+                     "this node has lost the tail of its Raft log, up to entry %" PRIu64
+                     ". It votes only for a candidate that has those entries until it reaches these nodes: %s",
+                     s->lost_index, names);
 }
 
 static void check_feature_level(struct doctor_report *r, const struct conductor_status *s,
@@ -228,16 +229,18 @@ static void check_feature_level(struct doctor_report *r, const struct conductor_
 void doctor_check_cluster(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->is_consensus_down) {
-        doctor_add(r, DOCTOR_ERROR, FINDING_CONSENSUS_DOWN,
-                   "conductorctl events shows why the process exited. If it does not finish starting, check whether "
-                   "the disk of --raft.storage.dir hangs",
-                   "this node %s", conductor_status_explain_no_leader(s));
+        doctor_add_about(
+            r, s->node, DOCTOR_ERROR, FINDING_CONSENSUS_DOWN,
+            "conductorctl events shows why the process exited. If it does not finish starting, check whether "
+            "the disk of --raft.storage.dir hangs",
+            "this node %s", conductor_status_explain_no_leader(s));
         return;
     }
     if (s->state_mismatches > 0)
-        doctor_add(
-            r, DOCTOR_WARNING, FINDING_STATE_MISMATCH, "save the output of conductorctl report, and report the defect",
-            "log entries that were invalid, or left the replicated state inconsistent: %" PRIu64, s->state_mismatches);
+        doctor_add_about(r, s->node, DOCTOR_WARNING, FINDING_STATE_MISMATCH,
+                         "save the output of conductorctl report, and report the defect",
+                         "log entries that were invalid, or left the replicated state inconsistent: %" PRIu64,
+                         s->state_mismatches);
     if (!doctor_check_membership(r, s))
         return;
     /* Forwarding needs no quorum. The finding about shadow mode reports that a takeover would not work. */

@@ -23,14 +23,15 @@ static void check_speed(struct doctor_report *r, const struct conductor_status *
         const uint64_t reported_ms = m->is_current && !member_is_other_replica(m) ? m->disk_ms : 0;
         const uint64_t disk_ms = m->is_self ? s->disk_ms : reported_ms;
         if (disk_ms >= LIMIT_DISK_HANG_MS)
-            doctor_add(r, DOCTOR_ERROR, FINDING_DISK_HANGS,
-                       "repair the disk of its --raft.storage.dir, or replace that node. Until then, keep the other "
-                       "voters running",
-                       "the disk of %s hangs: a write has taken %" PRIu64 " s so far, so it stores no blocks", m->id,
-                       disk_ms / 1000);
+            doctor_add_about(
+                r, m->id, DOCTOR_ERROR, FINDING_DISK_HANGS,
+                "repair the disk of its --raft.storage.dir, or replace that node. Until then, keep the other "
+                "voters running",
+                "the disk of %s hangs: a write has taken %" PRIu64 " s so far, so it stores no blocks", m->id,
+                disk_ms / 1000);
         else if (disk_ms > limit_slow_disk_ms(&pace))
-            doctor_add(
-                r, DOCTOR_WARNING, FINDING_SLOW_DISK,
+            doctor_add_about(
+                r, m->id, DOCTOR_WARNING, FINDING_SLOW_DISK,
                 "put --raft.storage.dir on a dedicated local disk with power-loss protection",
                 "%.100s takes %" PRIu64
                 " ms to write and fsync. A vote needs two such writes, which exceed the election timeout of %" PRIu64
@@ -54,12 +55,13 @@ static void check_space(struct doctor_report *r, const struct member_status *m)
         phrase_add(trend, sizeof trend, ". At the last hour's rate, it is full in ");
         phrase_add_duration(trend, sizeof trend, d->left_s);
     }
-    doctor_add(r, is_below(d, URGENT_PERCENT) || d->left_s <= URGENT_S ? DOCTOR_ERROR : DOCTOR_WARNING,
-               FINDING_DISK_SPACE_LOW,
-               "enlarge the disk of its --raft.storage.dir, or free space on it. Check the other members too: all "
-               "execution clients store the same chain, so their disks fill together",
-               "the disk of %s has only %.2f of %.2f GB free%s", m->id, (double)d->free_bytes / 1e9,
-               (double)d->capacity_bytes / 1e9, trend);
+    doctor_add_about(
+        r, m->id, is_below(d, URGENT_PERCENT) || d->left_s <= URGENT_S ? DOCTOR_ERROR : DOCTOR_WARNING,
+        FINDING_DISK_SPACE_LOW,
+        "enlarge the disk of its --raft.storage.dir, or free space on it. Check the other members too: all "
+        "execution clients store the same chain, so their disks fill together",
+        "the disk of %s has only %.2f of %.2f GB free%s", m->id, (double)d->free_bytes / 1e9,
+        (double)d->capacity_bytes / 1e9, trend);
 }
 
 void doctor_check_disks(struct doctor_report *r, const struct conductor_status *s)

@@ -35,12 +35,13 @@ static void check_chain(struct doctor_report *r, const struct conductor_status *
     const char *fix = find_chain_fix(s, m);
     const struct status_chain *ours = &s->chain, *theirs = &m->chain;
     if (ours->is_known && theirs->is_known && !is_same_chain(ours, theirs))
-        doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix,
-                   "op-node of %s follows another chain: id %" PRIu64 " on L1 %" PRIu64
-                   ", genesis %.18s. The cluster's chain has id %" PRIu64 " on L1 %" PRIu64 ", genesis %.18s",
-                   m->id, theirs->l2_id, theirs->l1_id, theirs->genesis, ours->l2_id, ours->l1_id, ours->genesis);
+        doctor_add_about(r, m->id, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix,
+                         "op-node of %s follows another chain: id %" PRIu64 " on L1 %" PRIu64
+                         ", genesis %.18s. The cluster's chain has id %" PRIu64 " on L1 %" PRIu64 ", genesis %.18s",
+                         m->id, theirs->l2_id, theirs->l1_id, theirs->genesis, ours->l2_id, ours->l1_id, ours->genesis);
     else if (m->readiness == READY_OTHER_CHAIN)
-        doctor_add(r, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix, "op-node of %s follows another chain", m->id);
+        doctor_add_about(r, m->id, DOCTOR_ERROR, FINDING_OTHER_CHAIN, fix, "op-node of %s follows another chain",
+                         m->id);
 }
 
 /* Reports the members that share one op-node with `m`. So that each such group is reported only once, nothing is
@@ -58,37 +59,40 @@ static void check_shared_op_node(struct doctor_report *r, const struct conductor
         phrase_add(others, sizeof others, ", %s", other->id);
     }
     if (others[0] != '\0' || m->readiness == READY_SHARED_NODE)
-        doctor_add(r, DOCTOR_ERROR, FINDING_SHARED_OP_NODE,
-                   "give each conductor its own op-node (--node.rpc). Two op-nodes with the same p2p key look like "
-                   "one: give each its own key (--p2p.priv.path)",
-                   "%s%s share one op-node, which counts only once", m->id,
-                   others[0] != '\0' ? others : " and another member");
+        doctor_add_about(
+            r, m->id, DOCTOR_ERROR, FINDING_SHARED_OP_NODE,
+            "give each conductor its own op-node (--node.rpc). Two op-nodes with the same p2p key look like "
+            "one: give each its own key (--p2p.priv.path)",
+            "%s%s share one op-node, which counts only once", m->id,
+            others[0] != '\0' ? others : " and another member");
 }
 
 static void check_endpoint(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
 {
     if (m->l1.quota_code != 0)
-        doctor_add(r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
-                   "raise the quota, or set --l1.rpc on that node to another endpoint. The default is the --l1 of its "
-                   "managed op-node, which then has the same problem",
-                   "the L1 endpoint of %s reports an exceeded rate limit or quota (code %d)", m->id, m->l1.quota_code);
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
+            "raise the quota, or set --l1.rpc on that node to another endpoint. The default is the --l1 of its "
+            "managed op-node, which then has the same problem",
+            "the L1 endpoint of %s reports an exceeded rate limit or quota (code %d)", m->id, m->l1.quota_code);
     else if (m->l1.state == L1_ENDPOINT_UNREACHABLE)
-        doctor_add(
-            r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
             "check --l1.rpc on that node, its API key and its quota. The default is the --l1 of its managed op-node",
             "the L1 endpoint of %s does not answer", m->id);
     else if (m->l1.state == L1_ENDPOINT_OTHER_CHAIN && s->chain.l1_id != 0 && m->l1.chain_id != s->chain.l1_id)
-        doctor_add(r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
-                   "set --l1.rpc on that node to an endpoint of this chain's L1",
-                   "the L1 endpoint of %s serves another network: its chain id is %" PRIu64 ", not %" PRIu64, m->id,
-                   m->l1.chain_id, s->chain.l1_id);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
+                         "set --l1.rpc on that node to an endpoint of this chain's L1",
+                         "the L1 endpoint of %s serves another network: its chain id is %" PRIu64 ", not %" PRIu64,
+                         m->id, m->l1.chain_id, s->chain.l1_id);
     else if (m->l1.state == L1_ENDPOINT_OTHER_CHAIN)
-        doctor_add(r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
-                   "wait if it is still syncing. Otherwise set --l1.rpc on that node to an endpoint of this chain's L1",
-                   "the L1 endpoint of %s has none of the L1 blocks that the chain builds on", m->id);
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
+            "wait if it is still syncing. Otherwise set --l1.rpc on that node to an endpoint of this chain's L1",
+            "the L1 endpoint of %s has none of the L1 blocks that the chain builds on", m->id);
     else if (m->l1.lag > ENDPOINT_LAG_MAX_BLOCKS && m->l1.lag_s > ENDPOINT_LAG_MAX_S)
-        doctor_add(
-            r, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_L1_ENDPOINT_FAULTY,
             "repair that L1 node, or set --l1.rpc to another one. While it is behind, it cannot confirm an L1 reorg",
             "the L1 endpoint of %s is stuck at block %" PRIu64 ", %" PRIu64 " behind the others", m->id,
             m->l1.head.number, m->l1.lag);

@@ -93,12 +93,13 @@ static void report_execution_fork(struct doctor_report *r, const struct member_s
     add_fork_time(text, e->client_time_s);
     phrase_add(text, sizeof text, " in the execution client");
     add_deadline(text, e->left_s, "that member may be unable to build or follow the chain");
-    doctor_add(r, member_is_other_replica(m) ? DOCTOR_WARNING : judge_urgency(e->left_s),
-               FINDING_EXECUTION_FORK_DIFFERS,
-               "upgrade both clients to versions that know the fork, give them the same time, and restart them. "
-               "op-geth ignores a changed genesis file, and needs an --override flag. For Karst or later, replace it "
-               "with op-reth",
-               "%s", text);
+    doctor_add_about(
+        r, m->id, member_is_other_replica(m) ? DOCTOR_WARNING : judge_urgency(e->left_s),
+        FINDING_EXECUTION_FORK_DIFFERS,
+        "upgrade both clients to versions that know the fork, give them the same time, and restart them. "
+        "op-geth ignores a changed genesis file, and needs an --override flag. For Karst or later, replace it "
+        "with op-reth",
+        "%s", text);
 }
 
 /* A member that cannot be checked is only advice: an earlier release and a client without the debug API both work. */

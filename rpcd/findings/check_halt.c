@@ -66,14 +66,14 @@ static void report_drain(struct doctor_report *r, const struct conductor_status 
     snprintf(fix, sizeof fix, "when its maintenance is over, run conductorctl undrain %s%s", m->id,
              count.undrained > 0 && count.available == 0 ? ", or restore another voter" : "");
     if (m->is_current && m->is_sequencing)
-        doctor_add(r, DOCTOR_WARNING, FINDING_DRAINED, fix,
-                   "%s is drained, but sequences until another voter can take over", m->id);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_DRAINED, fix,
+                         "%s is drained, but sequences until another voter can take over", m->id);
     else if (expected_stall_by_drain(s))
-        doctor_add(r, DOCTOR_ERROR, FINDING_DRAINED, fix,
-                   "%s is drained and no other voter can sequence, so the chain is stalled", m->id);
+        doctor_add_about(r, m->id, DOCTOR_ERROR, FINDING_DRAINED, fix,
+                         "%s is drained and no other voter can sequence, so the chain is stalled", m->id);
     else
-        doctor_add(r, DOCTOR_WARNING, FINDING_DRAINED, fix, "%s is drained, so it does not sequence%s", m->id,
-                   count.undrained <= 1 ? ". No failover target is left" : "");
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_DRAINED, fix, "%s is drained, so it does not sequence%s",
+                         m->id, count.undrained <= 1 ? ". No failover target is left" : "");
 }
 
 static void check_pauses(struct doctor_report *r, const struct conductor_status *s)

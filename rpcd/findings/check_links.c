@@ -92,7 +92,7 @@ static void report_log_lag(struct doctor_report *r, const struct conductor_statu
         describe_link(s, m, ret);
         fix = "wait if it has just started. Otherwise " LINKS_FIX;
     }
-    doctor_add(r, DOCTOR_WARNING, FINDING_LOG_LAGS, fix, "%s", ret);
+    doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_LOG_LAGS, fix, "%s", ret);
 }
 
 void doctor_check_links(struct doctor_report *r, const struct conductor_status *s)

@@ -33,8 +33,8 @@ void doctor_check_connections(struct doctor_report *r, const struct conductor_st
         if (m->is_reachable || member_is_other_replica(m))
             continue;
         member_describe_absence(m, absence);
-        doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m), "%s at %s is %s%s%s", m->id,
-                   m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
+        doctor_add_about(r, m->id, DOCTOR_ERROR, FINDING_MEMBER_UNREACHABLE, find_connection_fix(m),
+                         "%s at %s is %s%s%s", m->id, m->addr, absence, m->refusal[0] != '\0' ? ": " : "", m->refusal);
     }
 }
 
@@ -51,8 +51,22 @@ static void report_missing_reports(struct doctor_report *r, const struct conduct
             "the other voters back first";
     else if (m->is_self)
         fix = "wait if it has just started. Otherwise its supervisor process hangs: restart op-conductor here";
-    doctor_add(r, DOCTOR_ERROR, FINDING_MEMBER_NOT_REPORTING, fix,
-               "%s at %s is reachable, but not reporting its status", m->id, m->addr);
+    doctor_add_about(r, m->id, DOCTOR_ERROR, FINDING_MEMBER_NOT_REPORTING, fix,
+                     "%s at %s is reachable, but not reporting its status", m->id, m->addr);
+}
+
+/* Returns whether this node's clock disagrees with most of the others, and is therefore the one to correct. */
+static bool has_odd_clock(const struct conductor_status *s)
+{
+    unsigned others = 0, skewed = 0;
+    FOR_EACH_MEMBER (m, s) {
+        if (m->is_self || !m->is_current)
+            continue;
+        others++;
+        if (imaxabs(member_clock_ahead_ms(s, m)) >= MEMBER_CLOCK_SKEW_MS)
+            skewed++;
+    }
+    return 2 * skewed > others;
 }
 
 static void check_clock(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
@@ -60,11 +74,13 @@ static void check_clock(struct doctor_report *r, const struct conductor_status *
     const int64_t ahead_ms = member_clock_ahead_ms(s, m);
     const uint64_t skew_ms = (uint64_t)imaxabs(ahead_ms);
     if (skew_ms >= MEMBER_CLOCK_SKEW_MS)
-        doctor_add(r, skew_ms >= LIMIT_CLOCK_SKEW_MS ? DOCTOR_ERROR : DOCTOR_WARNING, FINDING_CLOCK_SKEW,
-                   "synchronize both clocks with NTP. Health checks compare them with block timestamps, and blocks "
-                   "from the future are rejected only while the clocks of a quorum agree",
-                   "the clock of %s is %.1f s %s this node's", m->id, (double)skew_ms / 1e3,
-                   ahead_ms > 0 ? "ahead of" : "behind");
+        doctor_add_about(
+            r, has_odd_clock(s) ? s->node : m->id, skew_ms >= LIMIT_CLOCK_SKEW_MS ? DOCTOR_ERROR : DOCTOR_WARNING,
+            FINDING_CLOCK_SKEW,
+            "synchronize both clocks with NTP. Health checks compare them with block timestamps, and blocks "
+            "from the future are rejected only while the clocks of a quorum agree",
+            "the clock of %s is %.1f s %s this node's", m->id, (double)skew_ms / 1e3,
+            ahead_ms > 0 ? "ahead of" : "behind");
 }
 
 static void check_readiness(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
@@ -72,10 +88,11 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
     char fix[DOCTOR_FIX_SIZE];
     if (!m->is_self && member_op_node_hangs(m)) {
         snprintf(fix, sizeof fix, "restart that op-node. conductorctl doctor %.128s says how", m->id);
-        doctor_add(r, m->is_leader ? DOCTOR_ERROR : DOCTOR_WARNING,
-                   m->is_leader ? FINDING_OP_NODE_UNREACHABLE : FINDING_MEMBER_NOT_READY, fix,
-                   m->is_leader ? "%s leads, but its op-node hangs" : "%s is not ready to take over: its op-node hangs",
-                   m->id);
+        doctor_add_about(r, m->id, m->is_leader ? DOCTOR_ERROR : DOCTOR_WARNING,
+                         m->is_leader ? FINDING_OP_NODE_UNREACHABLE : FINDING_MEMBER_NOT_READY, fix,
+                         m->is_leader ? "%s leads, but its op-node hangs"
+                                      : "%s is not ready to take over: its op-node hangs",
+                         m->id);
         return;
     }
     if (m->is_self || expected_ready(s, m) || (m->readiness == READY_PAUSED && expected_other_conductor(s)))
@@ -84,9 +101,9 @@ static void check_readiness(struct doctor_report *r, const struct conductor_stat
         snprintf(fix, sizeof fix, "conductorctl doctor %.128s says why", m->id);
     else
         snprintf(fix, sizeof fix, "to end its pause, run conductorctl unpause --node %.128s", m->id);
-    doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix,
-               m->is_leader ? "%s leads, but is not ready: %s" : "%s is not ready to take over: %s", m->id,
-               words_describe_member(m));
+    doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY, fix,
+                     m->is_leader ? "%s leads, but is not ready: %s" : "%s is not ready to take over: %s", m->id,
+                     words_describe_member(m));
 }
 
 /* Reports a member whose unsafe head lags the highest one. Members on another branch or chain are left out of the
@@ -104,14 +121,14 @@ static void check_lag(struct doctor_report *r, const struct conductor_status *s,
     if (m->unsafe_head.number + DOCTOR_LAG_BLOCKS >= highest)
         return;
     if (!m->unsafe_head.is_known)
-        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_LAGGING, "wait while its op-node starts or resets",
-                   "%s has no unsafe head yet", m->id);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_MEMBER_LAGGING, "wait while its op-node starts or resets",
+                         "%s has no unsafe head yet", m->id);
     else
-        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_LAGGING,
-                   (m->failing & HEALTH_BIT(HEALTH_EL_GONE)) != 0
-                       ? "start or restart its execution client"
-                       : "wait until it has caught up. If it does not, check that its op-node has peers",
-                   "%s is %" PRIu64 " blocks behind", m->id, highest - m->unsafe_head.number);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_MEMBER_LAGGING,
+                         (m->failing & HEALTH_BIT(HEALTH_EL_GONE)) != 0
+                             ? "start or restart its execution client"
+                             : "wait until it has caught up. If it does not, check that its op-node has peers",
+                         "%s is %" PRIu64 " blocks behind", m->id, highest - m->unsafe_head.number);
 }
 
 static void check_member(struct doctor_report *r, const struct conductor_status *s, const struct member_status *m)
@@ -135,11 +152,12 @@ static void check_member(struct doctor_report *r, const struct conductor_status 
         doctor_add(r, DOCTOR_WARNING, FINDING_VERSION_SKEW, "upgrade all nodes to the same version, the leader last",
                    "%s runs %s, this node %s", m->id, m->version, s->version);
     if (m->is_unpolled)
-        doctor_add(r, DOCTOR_WARNING, FINDING_MEMBER_UNPOLLED,
-                   "add it to the proxy's configuration, and check that the proxy reaches its RPC port",
-                   "no proxy polls GET /leader on %s, although other sequencers are polled. Users' transactions may "
-                   "not reach it when it leads",
-                   m->id);
+        doctor_add_about(
+            r, m->id, DOCTOR_WARNING, FINDING_MEMBER_UNPOLLED,
+            "add it to the proxy's configuration, and check that the proxy reaches its RPC port",
+            "no proxy polls GET /leader on %s, although other sequencers are polled. Users' transactions may "
+            "not reach it when it leads",
+            m->id);
     if (m->readiness == READY_WITNESS || m->readiness == READY_LOG_LAGS || member_disk_hangs(m))
         return;
     check_readiness(r, s, m);

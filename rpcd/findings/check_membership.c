@@ -58,9 +58,10 @@ static const char *choose_fix(const struct conductor_status *s)
 bool doctor_check_membership(struct doctor_report *r, const struct conductor_status *s)
 {
     if (s->non_member_reason != REASON_NONE)
-        doctor_add(r, DOCTOR_ERROR, FINDING_NOT_A_MEMBER, choose_fix(s), "this node is not a member: %s",
-                   s->non_member_text);
+        doctor_add_about(r, s->node, DOCTOR_ERROR, FINDING_NOT_A_MEMBER, choose_fix(s), "this node is not a member: %s",
+                         s->non_member_text);
     else if (s->voters == 0)
-        doctor_add(r, DOCTOR_ERROR, FINDING_NO_CLUSTER, choose_fix(s), "this node is not in a cluster yet");
+        doctor_add_about(r, s->node, DOCTOR_ERROR, FINDING_NO_CLUSTER, choose_fix(s),
+                         "this node is not in a cluster yet");
     return s->non_member_reason == REASON_NONE && s->voters > 0;
 }

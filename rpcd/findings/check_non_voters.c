@@ -56,8 +56,8 @@ static void report_slow_non_voters(struct doctor_report *r, const struct conduct
 {
     FOR_EACH_MEMBER (m, s)
         if (m->is_catching_up && m->is_current && !m->is_drained && !m->is_replica)
-            doctor_add(
-                r, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY,
+            doctor_add_about(
+                r, m->id, DOCTOR_WARNING, FINDING_MEMBER_NOT_READY,
                 "wait if it has just joined or restarted. Otherwise its disk or its link to the leader is too slow",
                 "standby %s cannot replace the %s voter %s: it has not caught up with the Raft log", m->id,
                 describe_failure(failed), failed->id);

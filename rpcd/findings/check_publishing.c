@@ -12,13 +12,13 @@ static void check_member(struct doctor_report *r, const struct member_status *m)
              "transfer %.128s. This finding ends when that node publishes a block, or when its op-node restarts",
              m->id);
     if (m->has_published_nothing)
-        doctor_add(r, DOCTOR_WARNING, FINDING_PUBLISHING_SUSPECTED, fix,
-                   "%s is suspected of not publishing blocks: while it led, no follower received them by gossip",
-                   m->id);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_PUBLISHING_SUSPECTED, fix,
+                         "%s is suspected of not publishing blocks: while it led, no follower received them by gossip",
+                         m->id);
     if (!m->is_leader && m->gossip == GOSSIP_MISSING)
-        doctor_add(r, DOCTOR_WARNING, FINDING_GOSSIP_MISSING,
-                   "check the peers and the --p2p flags of its op-node, the firewall and the clock",
-                   "op-node on %s receives no blocks by gossip, so its conductor replays them", m->id);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_GOSSIP_MISSING,
+                         "check the peers and the --p2p flags of its op-node, the firewall and the clock",
+                         "op-node on %s receives no blocks by gossip, so its conductor replays them", m->id);
 }
 
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s)

@@ -24,8 +24,9 @@ static void check_following(struct doctor_report *r, const struct conductor_stat
                  "affected",
                  m->id);
     }
-    doctor_add(r, DOCTOR_WARNING, FINDING_REPLICA_NOT_FOLLOWING, fix, "replica %s may not follow the chain: %s%s%s",
-               m->id, state, m->refusal[0] != '\0' ? ": " : "", m->refusal);
+    doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_REPLICA_NOT_FOLLOWING, fix,
+                     "replica %s may not follow the chain: %s%s%s", m->id, state, m->refusal[0] != '\0' ? ": " : "",
+                     m->refusal);
 }
 
 void doctor_check_replicas(struct doctor_report *r, const struct conductor_status *s)
@@ -44,7 +45,7 @@ void doctor_check_replicas(struct doctor_report *r, const struct conductor_statu
             continue;
         snprintf(fix, sizeof fix, "run conductorctl demote %.128s, and add a voter in its place if you need one",
                  m->id);
-        doctor_add(r, DOCTOR_WARNING, FINDING_REPLICA_VOTES, fix,
-                   "replica %s is a voter. It never sequences, but the quorum depends on it", m->id);
+        doctor_add_about(r, m->id, DOCTOR_WARNING, FINDING_REPLICA_VOTES, fix,
+                         "replica %s is a voter. It never sequences, but the quorum depends on it", m->id);
     }
 }

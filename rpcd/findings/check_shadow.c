@@ -54,10 +54,11 @@ static void check_absent_shadows(struct doctor_report *r, const struct conductor
               "that Go keeps its quorum";
     FOR_EACH_MEMBER (m, s)
         if (!m->is_reachable && m->readiness != READY_WITNESS && !m->is_replica)
-            doctor_add(r, DOCTOR_WARNING, FINDING_SHADOW_DOWN, fix,
-                       "our conductor on %s does not answer. If it is down, Go's failover is at risk: Go can still "
-                       "elect that node, whose op-node cannot sequence, and the chain then stalls",
-                       m->id);
+            doctor_add_about(
+                r, m->id, DOCTOR_WARNING, FINDING_SHADOW_DOWN, fix,
+                "our conductor on %s does not answer. If it is down, Go's failover is at risk: Go can still "
+                "elect that node, whose op-node cannot sequence, and the chain then stalls",
+                m->id);
 }
 
 static void check_shadowing(struct doctor_report *r, const struct conductor_status *s)
@@ -65,11 +66,12 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
     char text[DOCTOR_TEXT_SIZE];
     doctor_describe_shadowing(s, text);
     if (is_undecided(s)) {
-        doctor_add(r, DOCTOR_ERROR, s->self->go.state == GO_PAUSED ? FINDING_GO_PAUSED : FINDING_GO_UNREACHABLE,
-                   "after a takeover, do not resume Go, but let this node rejoin. If all storage is lost, disable the "
-                   "Go conductors, give op-node and op-batcher their tokens, and remove --shadow.go-rpc everywhere: "
-                   "see " MANUAL_DIR "migrate.md. If there was no takeover, start or resume the Go conductor",
-                   "%s", text);
+        doctor_add_about(
+            r, s->node, DOCTOR_ERROR, s->self->go.state == GO_PAUSED ? FINDING_GO_PAUSED : FINDING_GO_UNREACHABLE,
+            "after a takeover, do not resume Go, but let this node rejoin. If all storage is lost, disable the "
+            "Go conductors, give op-node and op-batcher their tokens, and remove --shadow.go-rpc everywhere: "
+            "see " MANUAL_DIR "migrate.md. If there was no takeover, start or resume the Go conductor",
+            "%s", text);
         return;
     }
     if (s->shadow.obstacle[0] != '\0')
@@ -80,17 +82,19 @@ static void check_shadowing(struct doctor_report *r, const struct conductor_stat
                       text);
     check_absent_shadows(r, s);
     if (s->self->go.state == GO_UNREACHABLE)
-        doctor_add(r, DOCTOR_WARNING, FINDING_GO_UNREACHABLE,
-                   "start the Go conductor on the port that --shadow.go-rpc names",
-                   "this node cannot forward calls to its Go conductor (%s)", s->shadow.go_error);
+        doctor_add_about(r, s->node, DOCTOR_WARNING, FINDING_GO_UNREACHABLE,
+                         "start the Go conductor on the port that --shadow.go-rpc names",
+                         "this node cannot forward calls to its Go conductor (%s)", s->shadow.go_error);
     if (!s->shadow.is_configured && s->readiness != READY_WITNESS && !s->is_replica)
-        doctor_add(r, DOCTOR_ERROR, FINDING_GO_UNREACHABLE, "restart this conductor with --shadow.go-rpc",
-                   "this node does not know its Go conductor, so an op-node that uses its RPC port cannot sequence");
+        doctor_add_about(
+            r, s->node, DOCTOR_ERROR, FINDING_GO_UNREACHABLE, "restart this conductor with --shadow.go-rpc",
+            "this node does not know its Go conductor, so an op-node that uses its RPC port cannot sequence");
     FOR_EACH_MEMBER (m, s)
         if (m->is_current && m->go.state == GO_PAUSED)
-            doctor_add(r, DOCTOR_WARNING, FINDING_GO_PAUSED,
-                       "unless that is on purpose, make sure that its op-node runs, and call conductor_resume on it",
-                       "the Go conductor on %s is paused, so it does not fail over", m->id);
+            doctor_add_about(
+                r, m->id, DOCTOR_WARNING, FINDING_GO_PAUSED,
+                "unless that is on purpose, make sure that its op-node runs, and call conductor_resume on it",
+                "the Go conductor on %s is paused, so it does not fail over", m->id);
 }
 
 static void check_remaining_go(struct doctor_report *r, const struct conductor_status *s)
@@ -100,13 +104,14 @@ static void check_remaining_go(struct doctor_report *r, const struct conductor_s
         if (!m->is_current)
             continue;
         if (m->go.state == GO_ACTIVE)
-            doctor_add(r, DOCTOR_ERROR, FINDING_GO_UNPAUSED, "if this persists, stop that Go conductor",
-                       "the Go conductor on %s is not paused, so it may stop the sequencer", m->id);
+            doctor_add_about(r, m->id, DOCTOR_ERROR, FINDING_GO_UNPAUSED, "if this persists, stop that Go conductor",
+                             "the Go conductor on %s is not paused, so it may stop the sequencer", m->id);
         else if (m->go.state == GO_PAUSED && m->go.was_unpaused)
-            doctor_add(r, DOCTOR_WARNING, FINDING_GO_UNPAUSED, REMOVE_GO,
-                       "the Go conductor on %s has lost its pause, as it does in every restart, and was paused again. "
-                       "Until then it can stop the sequencer",
-                       m->id);
+            doctor_add_about(
+                r, m->id, DOCTOR_WARNING, FINDING_GO_UNPAUSED, REMOVE_GO,
+                "the Go conductor on %s has lost its pause, as it does in every restart, and was paused again. "
+                "Until then it can stop the sequencer",
+                m->id);
         if (m->go.state == GO_PAUSED)
             phrase_list(paused, sizeof paused, ", ", m->id);
     }

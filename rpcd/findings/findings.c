@@ -21,9 +21,9 @@ static const struct {
 
 /* Appends a finding to the report. `remedy` is the fix of a warning or an error. With DOCTOR_OK it is advice, or "" for
  * a check that has passed. */
-__attribute__((format(printf, 5, 0))) static void add(struct doctor_report *r, enum doctor_severity severity,
-                                                      enum finding_id id, const char *remedy, const char *format,
-                                                      va_list args)
+__attribute__((format(printf, 6, 0))) static void add(struct doctor_report *r, const char *member,
+                                                      enum doctor_severity severity, enum finding_id id,
+                                                      const char *remedy, const char *format, va_list args)
 {
     if (r->count == DOCTOR_FINDINGS_MAX)
         return;
@@ -35,17 +35,18 @@ __attribute__((format(printf, 5, 0))) static void add(struct doctor_report *r, e
     f->code = kinds[f->id].code;
     f->runbook = kinds[f->id].runbook;
     f->check = kinds[id].check;
+    f->member = member;
     f->advice = severity == DOCTOR_OK ? remedy : "";
     vsnprintf(f->text, sizeof f->text, format, args);
     snprintf(f->fix, sizeof f->fix, "%s", severity == DOCTOR_OK ? "" : remedy);
 }
 
-void doctor_add(struct doctor_report *r, enum doctor_severity severity, enum finding_id id, const char *fix,
-                const char *format, ...)
+void doctor_add_about(struct doctor_report *r, const char *member, enum doctor_severity severity, enum finding_id id,
+                      const char *fix, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    add(r, severity, id, severity != DOCTOR_OK ? fix : "", format, args);
+    add(r, member, severity, id, severity != DOCTOR_OK ? fix : "", format, args);
     va_end(args);
 }
 
@@ -53,7 +54,7 @@ void doctor_advise(struct doctor_report *r, enum finding_id id, const char *advi
 {
     va_list args;
     va_start(args, format);
-    add(r, DOCTOR_OK, id, advice, format, args);
+    add(r, "", DOCTOR_OK, id, advice, format, args);
     va_end(args);
 }
 
@@ -134,8 +135,11 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
     doctor_check_shadow(r, s);
     doctor_check_other_cluster(r, s);
     doctor_check_halt(r, s);
+    const unsigned first_own = r->count;
     doctor_check_node(r, s);
     doctor_check_client(r, s);
+    for (unsigned i = first_own; i < r->count; i++)
+        r->findings[i].member = s->node;
     doctor_check_cluster(r, s);
     if (stale_view_find_cause(s) == NULL) {
         doctor_check_l1(r, s);

@@ -28,6 +28,7 @@ struct doctor_finding {
     bool is_ahead;              /* The finding warns of a failure that will hit every sequencer at once. */
     const char *code, *runbook; /* The stable code and its runbook link, both "" for FINDING_NONE. */
     const char *check;
+    const char *member; /* The member that has the fault, borrowed from the status, or "" for the whole cluster. */
     const char *advice; /* A suggested improvement although nothing is wrong, or "". */
     /* The description. The headline (verdict.h) may quote its first sentence as the cause of an outage. */
     char text[DOCTOR_TEXT_SIZE];
@@ -39,9 +40,13 @@ struct doctor_report {
     struct doctor_finding findings[DOCTOR_FINDINGS_MAX];
 };
 
-/* Adds a finding with its fix. With DOCTOR_OK, it records a passed check instead, and ignores `fix`. */
-__attribute__((format(printf, 5, 6))) void doctor_add(struct doctor_report *r, enum doctor_severity severity,
-                                                      enum finding_id id, const char *fix, const char *format, ...);
+/* Adds a finding about one member, with its fix. With DOCTOR_OK, it records a passed check instead, and ignores
+ * `fix`. */
+__attribute__((format(printf, 6, 7))) void doctor_add_about(struct doctor_report *r, const char *member,
+                                                            enum doctor_severity severity, enum finding_id id,
+                                                            const char *fix, const char *format, ...);
+/* Adds a finding about the whole cluster or, within doctor_check_node and doctor_check_client, about this node. */
+#define doctor_add(r, ...) doctor_add_about(r, "", __VA_ARGS__)
 /* Records that the check for the finding `id` has passed. */
 #define doctor_pass(r, id, ...) doctor_add(r, DOCTOR_OK, id, "", __VA_ARGS__)
 /* Adds advice, which does not affect the exit code. The report borrows the string `advice`. */

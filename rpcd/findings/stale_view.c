@@ -86,7 +86,7 @@ bool stale_view_check(struct doctor_report *r, const struct conductor_status *s)
                  "changed, run conductorctl add-voter NAME ADDRESS on another member, or add-nonvoter for a standby or "
                  "replica",
                  s->self->addr);
-    doctor_add(r, DOCTOR_ERROR, FINDING_STALE_VIEW, fix,
-               "this node's view of the cluster is stale: %s. The chain may be running without it", cause);
+    doctor_add_about(r, s->node, DOCTOR_ERROR, FINDING_STALE_VIEW, fix,
+                     "this node's view of the cluster is stale: %s. The chain may be running without it", cause);
     return true;
 }
