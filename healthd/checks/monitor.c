@@ -31,6 +31,7 @@ void monitor_emit(struct monitor *m, bool full, uint64_t now_ns)
     h->empty_blocks = empty_blocks_count(&m->empty.blocks);
     h->client.txpool = m->empty.txpool;
     h->outlook.execution = execution_forks_compare(&h->outlook.rules, &m->schedule.schedule, m->el_head_s);
+    memcpy(h->versions.execution, m->schedule.version, sizeof h->versions.execution);
     h->client.may_restart_reset = client_has(h->client.kind, QUIRK_RESTARTS_RESET) && !m->first_reset.is_over;
     h->el_silent_since_ns = h->sequencer_active == NODE_YES ? el_watch_silent_since_ns(&m->el_watch, now_ns) : 0;
     h->is_full_check = full;

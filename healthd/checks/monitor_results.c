@@ -188,6 +188,10 @@ static void apply_identity(struct monitor *m, const struct round_facts *f, uint6
     const bool may_replace_kind = !f->is_kind_uncertain || m->page.last.client.kind == CLIENT_AUTO;
     if (m->config->node_kind == CLIENT_AUTO && may_replace_kind)
         m->page.last.client.kind = client_kind_detect(f->user_agent, f->version);
+    if (!f->is_kind_uncertain || f->version[0] != '\0') {
+        memcpy(m->page.last.versions.consensus, f->version, sizeof f->version);
+        client_versions_sanitize(&m->page.last.versions);
+    }
     /* The kind is needed even without a status, because base-consensus has none while L1 is unreachable, and every
      * admin call would meanwhile queue another reset. */
     if (!f->check.sync.ok)

@@ -8,6 +8,7 @@
 #include "healthd/rpc/node_status.h"
 
 #include "shared/config/worker_config.h"
+#include "shared/proto/client_versions.h"
 
 enum round_kind {
     ROUND_PROBE,    /* Reads only op-node's status, to learn whether op-node responds. */
@@ -65,7 +66,7 @@ struct round_facts {
     unsigned identity_answers; /* How many identity calls got a result or a JSON-RPC error. */
     bool is_kind_uncertain; /* An identity call failed with a generic error, so a retry may reveal the client's kind. */
     bool is_supernode;
-    char user_agent[32], version[32];
+    char user_agent[32], version[sizeof((struct client_versions){0}.consensus)];
     struct chain_id chain;
     uint64_t block_time_ms;
     struct rollup_rules rules;

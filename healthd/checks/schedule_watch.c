@@ -3,6 +3,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define TIMEOUT_MS 5000
@@ -31,6 +32,8 @@ static void finish(struct schedule_watch *w)
         begin(w);
         return;
     }
+    if (!w->has_told_version)
+        w->version[0] = '\0';
     if (is_told) {
         w->schedule = w->partial;
         w->misses = 0;
@@ -39,7 +42,9 @@ static void finish(struct schedule_watch *w)
     w->uses_peer_check_url = false;
     if (!execution_schedule_is_told(&w->schedule)) {
         w->schedule.kind = w->partial.kind; /* That alone shows which forks op-geth lacks. */
-        w->next_ns = clock_mono_ns() + SCHEDULE_RETRY_MS * MS_NS;
+        w->retry_ns = clock_mono_ns() + SCHEDULE_RETRY_MS * MS_NS;
+        if (!w->has_told_version)
+            w->next_ns = w->retry_ns;
     }
 }
 
@@ -71,11 +76,30 @@ static void on_times(void *ctx, const struct rpc_answer *a)
         ask(w, "debug_chainConfig", on_list);
 }
 
+static void note_version(struct schedule_watch *w, const char *told)
+{
+    char version[sizeof w->version] = "";
+    if (told == NULL || w->has_told_version)
+        return;
+    snprintf(version, sizeof version, "%s", told);
+    client_version_sanitize(version, sizeof version);
+    if (strcmp(version, w->version) != 0)
+        w->retry_ns = 0;
+    memcpy(w->version, version, sizeof version);
+    w->has_told_version = true;
+}
+
 static void on_version(void *ctx, const struct rpc_answer *a)
 {
     struct schedule_watch *w = ctx;
     if (!end_call(w, a))
         return;
+    note_version(w, a->rc == NODE_OK ? cJSON_GetStringValue(a->result) : NULL);
+    if (clock_mono_ns() < w->retry_ns) {
+        if (!w->has_told_version)
+            w->next_ns = w->retry_ns;
+        return;
+    }
     if (a->rc == NODE_OK)
         w->partial.kind = execution_kind_detect(cJSON_GetStringValue(a->result));
     else if (execution_schedule_is_told(&w->schedule))
@@ -94,13 +118,14 @@ void schedule_watch_note_check(struct schedule_watch *w, bool has_head, uint64_t
         w->next_ns = now_ns + SCHEDULE_POLL_MS * MS_NS;
         if (w->misses++ >= SCHEDULE_MISSES_MAX && execution_schedule_is_told(&w->schedule))
             memset(&w->schedule, 0, sizeof w->schedule);
+        w->has_told_version = false;
         begin(w);
     }
 }
 
 void schedule_watch_hurry(struct schedule_watch *w)
 {
-    w->next_ns = 0;
+    w->next_ns = w->retry_ns = 0;
 }
 
 void schedule_watch_cancel(struct schedule_watch *w)

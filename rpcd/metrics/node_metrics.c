@@ -522,6 +522,7 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     put_shadow(out, status);
     put_l1_endpoint(out, &consensus, status->config->server_id);
     put_failover(out, &consensus, &supervisor, status->config->server_id);
+    metrics_put_versions(out, &health.last.versions);
     metrics_put_outlook(out, &consensus, &find_member(&consensus, status->config->server_id)->report.outlook,
                         clock_wall_ms() / 1000);
     metrics_put_batcher(out, &consensus, find_member(&consensus, status->config->server_id));

@@ -75,6 +75,16 @@ static void put_window(struct text *out, const struct page_consensus *p)
                       "1 while op-node derives empty blocks because the sequencing window has expired.", w.has_expired);
 }
 
+void metrics_put_versions(struct text *out, const struct client_versions *own)
+{
+    static const char name[] = "op_conductor_client_info";
+    metrics_put_head(out, name, "gauge", "Always 1; the labels have the version that each client of this node states.");
+    if (own->consensus[0] != '\0')
+        text_put(out, "%s{client=\"consensus\",version=\"%s\"} 1\n", name, own->consensus);
+    if (own->execution[0] != '\0')
+        text_put(out, "%s{client=\"execution\",version=\"%s\"} 1\n", name, own->execution);
+}
+
 void metrics_put_outlook(struct text *out, const struct page_consensus *p, const struct outlook_report *own,
                          uint64_t now_s)
 {

@@ -8,5 +8,6 @@
 /* `own` is the outlook in this node's own status report. */
 void metrics_put_outlook(struct text *out, const struct page_consensus *p, const struct outlook_report *own,
                          uint64_t now_s);
+void metrics_put_versions(struct text *out, const struct client_versions *own);
 
 #endif

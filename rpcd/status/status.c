@@ -103,6 +103,7 @@ static bool read_consensus(const struct page_reader *page, struct page_consensus
         END(ret->servers[i].report.batcher.assignment.holder);
         END(ret->servers[i].report.batcher.process.failure);
         client_outlook_sanitize(&ret->servers[i].report.outlook.clients);
+        client_versions_sanitize(&ret->servers[i].report.versions);
     }
     return is_there;
 }
@@ -157,6 +158,7 @@ bool status_read_health(const struct status *s, struct page_health *ret)
     const struct page_reader *page = s->pages[ROLE_HEALTHD];
     bool is_there = read_page(is_fresh(page, HEALTH_PAGE_STALE_MS) ? page : NULL, ret, sizeof *ret);
     END(ret->last.text);
+    client_versions_sanitize(&ret->last.versions);
     return is_there;
 }
 

@@ -136,6 +136,8 @@ static void put_status_report(struct text *o, const struct page_consensus *p, co
     put_rank_inputs(o, &s->report);
     put_failover(o, p, s);
     outlook_put_member(o, &s->report.outlook, clock_wall_ms() / 1000);
+    text_put(o, ",\"consensus_client_version\":\"%s\",\"execution_client_version\":\"%s\"",
+             s->report.versions.consensus, s->report.versions.execution);
     text_put(o, ",\"unpolled\":%s", bool_text(proxy_polls_omit(p, s)));
     text_put(o, ",\"veto\":\"%s\"", status_name_of(NAMES_OF_VETO, s->report.split_brain.veto));
     text_put(o, ",\"applied_index\":%" PRIu64, s->report.applied_index);

@@ -87,7 +87,7 @@ struct member_status {
     enum ready_reason readiness;
     enum eligibility eligibility;
     uint32_t failing; /* The HEALTH_BIT of each failing health check. */
-    const char *readiness_name, *op_node_id;
+    const char *readiness_name, *op_node_id, *consensus_client_version, *execution_client_version;
     uint64_t failures, priority, disk_ms, l1_timestamp, timeouts, empty_blocks, gossip_misses, applied_index;
     uint64_t slow_commit_ms; /* Not 0 if the network has recently made the member's commits slow. */
     bool commits_time_out;

@@ -167,6 +167,8 @@ static void decode_report(struct conductor_status *s, const cJSON *json, struct 
     m->is_sequencing = flag(s, json, "sequencing");
     m->veto = status_value_of(NAMES_OF_VETO, text(s, json, "veto"), VETO_NONE);
     m->is_unpolled = flag(s, json, "unpolled");
+    m->consensus_client_version = text(s, json, "consensus_client_version");
+    m->execution_client_version = text(s, json, "execution_client_version");
     m->op_node_id = text(s, json, "node_id");
     m->priority = number(s, json, "priority");
     m->disk_ms = number(s, json, "disk_ms");

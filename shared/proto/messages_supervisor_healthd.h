@@ -5,6 +5,7 @@
 #include "shared/proto/batcher_report.h"
 #include "shared/proto/chain_facts.h"
 #include "shared/proto/client_report.h"
+#include "shared/proto/client_versions.h"
 #include "shared/proto/health_reason.h"
 #include "shared/proto/messages_common.h"
 #include "shared/proto/outlook_report.h"
@@ -60,6 +61,7 @@ struct msg_health {
     struct endpoint_report endpoint;
     struct client_report client;
     struct client_outlook outlook;
+    struct client_versions versions;
     char text[TEXT_SIZE]; /* Describes the failing check, or is "" if there is none. */
 };
 

@@ -7,6 +7,7 @@
 #include "shared/proto/attempt_report.h"
 #include "shared/proto/batcher_report.h"
 #include "shared/proto/chain_facts.h"
+#include "shared/proto/client_versions.h"
 #include "shared/proto/failover_report.h"
 #include "shared/proto/health_reason.h"
 #include "shared/proto/hole_report.h"
@@ -97,6 +98,7 @@ struct msg_status_report {
     struct batcher_report batcher;
     uint64_t proxy_polls; /* An enum proxy_polls. */
     uint64_t history_key; /* The key of the newest record in the sender's history (shared/events/history_record.h). */
+    struct client_versions versions;
     /* The remaining fields are only for the local consensus worker, and are not sent to peers. */
     uint64_t saw_halt_by_pausing; /* The supervisor saw all voters paused, and then saw the sequencer stop. */
     uint64_t campaigns_later;     /* This node delays its campaign, so that healthier voters campaign first. */

@@ -61,6 +61,7 @@
     X(jovian_time, "the rollup config schedules Jovian for this Unix time")                                            \
     X(el_jovian_time, "the execution client's genesis file schedules Jovian for this Unix time")                       \
     X(el_kind, "how it tells its forks: 0 not at all, 1 as op-geth, 2 as op-reth, 3 as an op-reth before Jovian")      \
+    X(release, "both clients add this number to their versions, as after an upgrade; below 0: garbage")                \
     X(no_miner_api, "the execution client does not serve miner_setMaxDASize")                                          \
     X(no_recover_mode, "op-node does not serve admin_setRecoverMode")                                                  \
     X(seq_window, "a block without a batch that many L1 blocks after its origin is derived empty (0: never)")          \

@@ -111,6 +111,19 @@ void rpc_result_take(struct rpc_call *call, char *raw_json)
     free(raw_json);
 }
 
+void rpc_result_version(const struct sim *s, struct rpc_call *call, const char *version)
+{
+    const int64_t release = s->mis.value[SW_release];
+    char out[512];
+    if (release < 0)
+        snprintf(out, sizeof out, "\"%s\\\"} 1\\n\\u001b[2J\\\\\\u202e<b>%0300d\"", version, 0);
+    else if (release > 0)
+        snprintf(out, sizeof out, "\"%s.%" PRId64 "\"", version, release);
+    else
+        snprintf(out, sizeof out, "\"%s\"", version);
+    rpc_result(call, out);
+}
+
 void rpc_result_bool(struct rpc_call *call, bool value)
 {
     rpc_result(call, value ? "true" : "false");

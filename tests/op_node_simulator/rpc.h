@@ -30,6 +30,8 @@ void rpc_result_take(struct rpc_call *call, char *raw_json);  /* malloc'd; NULL:
 void rpc_result_bool(struct rpc_call *call, bool value);
 void rpc_result_quantity(struct rpc_call *call, uint64_t value); /* "0x…" */
 void rpc_result_hash(struct rpc_call *call, const uint8_t hash[32]);
+/* A client's version, as the switch `release` changes it. */
+void rpc_result_version(const struct sim *s, struct rpc_call *call, const char *version);
 void rpc_error(struct rpc_call *call, int code, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 #define RPC_ERR_PARAMS (-32602)

@@ -178,9 +178,9 @@ static void do_client_version(struct sim *s, struct rpc_call *call, struct json_
     const int64_t kind = s->mis.value[SW_el_kind];
     (void)params;
     if (kind == EL_SILENT)
-        rpc_result(call, "\"op-node-sim\"");
+        rpc_result_version(s, call, "op-node-sim");
     else
-        rpc_result(call, kind == EL_GETH ? "\"Geth/op-node-sim\"" : "\"reth/op-node-sim\"");
+        rpc_result_version(s, call, kind == EL_GETH ? "Geth/op-node-sim" : "reth/op-node-sim");
 }
 
 static void refuse_method(struct rpc_call *call)

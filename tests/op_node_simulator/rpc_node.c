@@ -212,9 +212,7 @@ static void do_output_at_block(struct sim *s, struct rpc_call *call, struct json
 static void do_version(struct sim *s, struct rpc_call *call, struct json_span params)
 {
     (void)params;
-    char out[64];
-    snprintf(out, sizeof out, "\"%s\"", s->cfg.like->version);
-    rpc_result(call, out);
+    rpc_result_version(s, call, s->cfg.like->version);
 }
 
 /* ---- admin_* ---- */

@@ -1,5 +1,6 @@
 """Warnings of failures that hit every sequencer at once. None of them may change readiness or leadership."""
 import json
+import re
 import shutil
 import subprocess
 import time
@@ -65,6 +66,23 @@ def all_execution_clients_lack_a_fork(s):
         s.switch_all(el_jovian_time=time_s)
         wait_status(first, "3 of 3 members ready")
         assert "execution_fork_differs" not in problems(first)
+
+
+@scenario(form=False)
+def clients_are_upgraded(s):
+    """Other members show the new versions without a restart. A version that is garbage stays one short line."""
+    start_with_metrics(s)
+    asked, upgraded, odd = s.c.nodes
+    wait_status(asked, f"{upgraded.name}: v0.0.0-sim on op-node-sim\n")
+    s.switch(upgraded, release=2)
+    s.switch(odd, release=-1)
+    wait_status(asked, f"{upgraded.name}: v0.0.0-sim.2 on op-node-sim.2\n")
+    cleaned = "?} 1??[2J?????b?" + 100 * "0"
+    expected = [("v0.0.0-sim" + cleaned)[:63], ("op-node-sim" + cleaned)[:95]]
+    cl.wait_for(lambda: expected in ([m["record"][f"{client}_client_version"] for client in ("consensus", "execution")]
+                                     for m in asked.status()["servers"]), 30, "the cleaned versions", 0.2)
+    assert metric(upgraded, 'client_info{client="consensus",version="v0.0.0-sim.2"}') == 1
+    assert metric(odd, re.escape(f'client_info{{client="execution",version="{expected[1]}"}}')) == 1
 
 
 @scenario()

@@ -69,6 +69,19 @@ static void print_addresses(FILE *out, const struct conductor_status *s)
     }
 }
 
+static void print_clients(FILE *out, const struct conductor_status *s)
+{
+    const char *label = "clients";
+    FOR_EACH_MEMBER (m, s) {
+        const char *consensus = m->consensus_client_version, *execution = m->execution_client_version;
+        if (consensus[0] == '\0' && execution[0] == '\0')
+            continue;
+        fprintf(out, LABEL "%s: %s on %s\n", label, m->id, consensus[0] != '\0' ? consensus : "unknown",
+                execution[0] != '\0' ? execution : "unknown");
+        label = "";
+    }
+}
+
 static void print_eligibility(FILE *out, const struct conductor_status *s)
 {
     const char *label = "eligibility";
@@ -170,6 +183,7 @@ static void print_details(FILE *out, const struct conductor_status *s)
 {
     print_conductor(out, s);
     print_addresses(out, s);
+    print_clients(out, s);
     print_eligibility(out, s);
     print_chain(out, s);
     print_endpoints(out, s);

@@ -324,7 +324,7 @@ static void a_status_report_carries_every_fact(void **state)
 
 #define AFTER_OUTLOOK_BYTES                                                                                            \
     (sizeof(struct outside_report) + sizeof(struct payload_holdings) + sizeof(struct batcher_report) +                 \
-     2 * sizeof(uint64_t))
+     2 * sizeof(uint64_t) + sizeof(struct client_versions))
 /* What a status report has beyond those of release 0.3.0. */
 #define AFTER_SHADOW_BYTES                                                                                             \
     (sizeof(uint64_t) + sizeof(struct hole_report) + sizeof(struct split_brain_report) +                               \
