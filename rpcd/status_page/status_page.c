@@ -60,7 +60,8 @@ static void put_findings(const struct doctor_report *report, struct text *o)
     text_put(o, "]");
 }
 
-static void put_verdict(const struct conductor_status *s, const struct doctor_report *report, struct text *o)
+static void put_verdict(const struct conductor_status *s, const struct doctor_report *report,
+                        const struct event_reader *events, struct text *o)
 {
     struct verdict v;
     verdict_summarize(s, report, &v);
@@ -80,6 +81,8 @@ static void put_verdict(const struct conductor_status *s, const struct doctor_re
     text_put(o, ",\"batcher\":");
     text_add_json(o, batcher);
     put_findings(report, o);
+    text_put(o, ",\"display\":");
+    display_put_json(s, report, v.level, events, o);
 }
 
 /* Writes the status together with its one-sentence verdict. The status is encoded and then decoded again, so that the
@@ -94,7 +97,7 @@ void status_page_put_summary(const struct status *s, struct text *o)
     conductor_status_decode(json, &decoded);
     struct doctor_report *report = json != NULL ? doctor_check_status(&decoded) : NULL;
     if (report != NULL)
-        put_verdict(&decoded, report, o);
+        put_verdict(&decoded, report, s->events, o);
     else
         o->failed = true;
     text_put(o, ",\"runbook_base_url\":");

@@ -4,6 +4,7 @@
 #define OC_RPCD_STATUS_PAGE_STATUS_PAGE_H
 
 #include "rpcd/status/status.h"
+#include "rpcd/status_page/display.h"
 #include "rpcd/status_page/event_stream.h"
 #include "shared/http/server.h"
 
@@ -18,10 +19,9 @@ bool status_page_wants_history(const struct http_request *req);
  * the ID of each call is that member's name. */
 void status_page_put_history_calls(const struct status *s, struct text *out);
 
-#define PAGE_EVENTS_SHOWN 60
 /* Opens a JSON object, which the caller closes, and writes these fields: time_ms, status (as conductor_status), level
  * ("good", "warn" or "bad"), verdict (a sentence), states and state_codes (one for each of status.servers),
- * next_step (doctor's most important finding, or null), ahead and runbook_base_url. */
+ * next_step (doctor's most important finding, or null), ahead, display (display.h) and runbook_base_url. */
 void status_page_put_summary(const struct status *s, struct text *out);
 
 #endif

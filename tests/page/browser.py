@@ -20,6 +20,11 @@ def find_program():
     return next((path for name in PROGRAMS if (path := shutil.which(name))), None)
 
 
+def text_of(selector):
+    """A JavaScript expression for the visible text of the elements."""
+    return f"[...document.querySelectorAll({selector!r})].filter(e => e.checkVisibility()).map(e => e.innerText ?? e.textContent).join(' ')"
+
+
 class Page:
     """One tab. `complaints` collects all errors and warnings of the browser."""
 

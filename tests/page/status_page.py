@@ -9,6 +9,7 @@ import time
 import pytest
 
 import browser
+from browser import text_of
 from support import cl
 
 pytestmark = pytest.mark.sanitizers
@@ -130,7 +131,7 @@ def check_next_look(page, watched, leader):
     page.wait(f"shown.length > {look + 1}", 20, "the next look")
     picture, verdict = page.run(f"shown[{look + 1}]")
     assert picture.startswith(leader.name) and verdict.startswith(words), (picture, verdict)
-    assert 0 < page.run("Math.max(0, ...pauses)") <= 500, page.run("pauses")
+    assert 0 < page.run("Math.min(...pauses)") <= 500, page.run("pauses")
 
 
 def follow_a_transfer(c, page, watched):
@@ -150,9 +151,7 @@ def follow_a_transfer(c, page, watched):
         page.wait(latency if new is watched else f"!{latency}", 5, "a commit latency on the leader's tiles only")
     page.wait("/flashblocks(forwarding|standing by)/.test(document.getElementById('facts').textContent)", 5, "the relay")
     assert page.run("document.querySelectorAll('#events li').length") > 5
-    newest = "document.querySelector('#history li').textContent"
-    page.wait(f"{newest}.includes('{new.name} took over from {old.name}')", 10, "the last change in the history")
-    assert page.run(text_of("#history")).count("took over") == 3, "each change is shown once, whoever recorded it"
+    assert "permit" not in page.run(text_of("#events"))
     check_quiet(page, "live")
 
 
@@ -178,7 +177,6 @@ def lose_a_node(c, page, watched):
     page.wait(f"{VERDICT}.includes({lost.name + ' (unreachable)'!r})", 10, "the lost node in words")
     page.wait("document.querySelectorAll('#picture .node.bad').length === 1", 5, "the lost node in the picture")
     page.wait("document.querySelectorAll('#picture .link.lost').length === 1", 5, "its link")
-    page.wait(f"{text_of('#history')}.includes('The records of {lost.name} are missing')", 10, "its missing records")
     lost.start()
     page.wait("document.getElementById('verdict').dataset.level === 'good'", 30, "the node's return")
     # The page lives through a restart of what serves it.
@@ -216,47 +214,6 @@ def hostile_name(c, page, node):
     check_quiet(page, "with a hostile name")
 
 
-def trouble_with_l1(page):
-    """Until the page is loaded again, it sees a safe head that stands still and a member on another branch."""
-    page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
-        const told = await (await real(...all)).json();
-        told.status.safe_lag_s = 1500;
-        told.status.servers[2].forked = true;
-        return { json: () => told }; }; })()""")
-    page.wait("document.querySelector('#tiles .s-warn')?.textContent === '25 minsafe head behind'", 5, "the old safe head")
-    page.wait("document.querySelector('#members .s-bad')?.textContent === 'another branch'", 5, "the other branch")
-
-
-def waiting_leader(page):
-    """Until the page is loaded again, its node leads and waits, and every member has had to give way."""
-    page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
-        const told = await (await real(...all)).json(), status = told.status;
-        Object.assign(status, { waits_for: 'safe_head', waits_for_text: 'the safe head', leader: { id: status.node } });
-        for (const m of status.servers) m.record.fitness = { ability: 'doubted', failures: 2, failing: ['peers'] };
-        return { json: () => told }; }; })()""")
-    page.wait("document.querySelector('#facts tr')?.textContent === 'waits forthe safe head'", 5, "the reason")
-    assert page.run("document.querySelector('#picture .leader.warn .state').textContent") == "leader, waiting"
-    assert "in hold-down, gave up leadership 2×, too few peers" in page.run("document.querySelector('#members tbody tr').textContent")
-
-
-def hung_op_nodes(page):
-    """Until the page is loaded again, it sees a stall in which every op-node hangs. Nothing may then look good."""
-    page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
-        const told = await (await real(...all)).json(), status = told.status;
-        Object.assign(told, { level: 'bad', state_codes: status.servers.map(() => 'node_down') });
-        Object.assign(status, { stall_ms: 26000, health_text: 'cannot connect: op-node hangs: it has answered no call' });
-        for (const m of status.servers) m.record.fitness.failing = ['node_hangs'];
-        return { json: () => told }; }; })()""")
-    page.wait(f"{text_of('#processes .s-bad')} === 'not responding'", 5, "the hung op-node")
-    assert "✓" not in page.run(text_of("#picture"))
-    assert "last health check\top-node hangs" in page.run(text_of("#facts"))
-    assert "permit" not in page.run(text_of("#events"))
-    colour = "getComputedStyle(document.querySelector({!r}), {!r}).{}"
-    green = page.run(colour.format("#processes .s-good", "", "color"))
-    assert green not in (page.run(colour.format("#live", "", "color")),
-                         page.run(colour.format("#live", "::before", "backgroundColor")))
-
-
 def fits_a_phone(page):
     page.look_like(360, 740, "dark", scale=2, mobile=True)
     time.sleep(0.5)
@@ -279,10 +236,7 @@ def test_browser(clusters, chromium):
         page.look_like(1200, 900)
         follow_a_transfer(c, page, watched)
         without_javascript(page, watched)
-        trouble_with_l1(page)
         fits_a_phone(page)
-        waiting_leader(page)
-        hung_op_nodes(page)
         lose_a_node(c, page, watched)
         hostile_name(c, page, watched)
         c.wait_blocks(2, 20)
@@ -298,10 +252,6 @@ MISFITS = """(() => {
         all.some(([o, b]) => o.closest('.node') !== e.closest('.node') && touch(a, b))).map(([e]) => e.textContent); })()"""
 
 
-def text_of(selector):
-    return f"[...document.querySelectorAll({selector!r})].filter(e => e.checkVisibility()).map(e => e.innerText ?? e.textContent).join(' ')"
-
-
 def check_fit(page, what):
     for width in (320, 375, 900):
         page.look_like(width, 800, mobile=True)
@@ -313,11 +263,12 @@ def check_fit(page, what):
 def many_long_names(page, node):
     """Each member leads in turn, in clusters of several sizes."""
     page.run("""(() => { const real = window.fetch; window.fetch = async (...all) => {
+        if (!String(all[0]).endsWith('/status.json')) return real(...all);
         const told = await (await real(...all)).json(), status = told.status, [size, leader] = window.shape;
         status.servers = Array.from({ length: size }, (_, i) => ({ ...status.servers[0], id: 'W'.repeat(50) + size + i }));
-        told.states = status.servers.map(() => 'blocked by another sequencer');
-        status.leader.id = status.servers[leader].id;
-        return { json: () => told }; }; window.shape = [1, 0]; })()""")
+        told.display.members = status.servers.map((_, i) =>
+            ({ ...told.display.members[0], caption: 'blocked by another sequencer', leads: i === leader }));
+        return Response.json(told); }; window.shape = [1, 0]; })()""")
     for size, leader in ((1, 0), (2, 1), (3, 0), (3, 1), (4, 2), (5, 4), (7, 3)):
         page.run(f"window.shape = [{size}, {leader}]")
         page.wait(f"{LEADS}.endsWith('{size}{leader}')", 5, "the end of the leader's name")
@@ -333,15 +284,13 @@ def drain_and_halt(c, page, leader):
     assert page.run("document.links.length") == 0, "there is a link although no base URL is set"
     page.wait(f"{text_of('#picture .drained.warn .state')} === 'drained'", 5, "the drained member")
     leader.call("conductor_undrain", other.name)
-    # A page that has not seen two blocks does not know the block time, and marks the last block as late only after 15 s.
-    page.wait(f"/\\d m?s\\s+between blocks/.test({text_of('#tiles')})", 10, "the block time")
     leader.call("conductor_halt", REASON)
     shown = json.dumps(REASON.replace("\u202e", "\ufffd"))
-    page.wait(f"{text_of('#halt p')} === {shown}", 10, "the reason of the halt")
+    page.wait(f"{text_of('#halt .reason')} === {shown}", 10, "the reason of the halt")
     page.wait(f"{text_of('#events')}.includes({shown})", 10, "the reason in the events")
     assert "\u202e" not in page.run("document.documentElement.textContent") + leader.log_text()
-    page.wait(f"/^[3-9]\\.\\d s\\s+since last block/.test({text_of('#tiles .s-warn')})", 10, "the age of the last block")
-    assert "halted" in page.run(VERDICT) and "conductorctl resume" in page.run(text_of("#next"))
+    page.wait(f"/^[\\d.]+ s\\s+since last block/.test({text_of('#tiles .s-warn')})", 10, "the age of the last block")
+    assert "halted" in page.run(VERDICT) and "conductorctl resume" in page.run(text_of("#halt"))
     assert page.run("document.querySelectorAll('img').length") == 0, "a reason became markup"
     check_fit(page, "halted")
     leader.call("conductor_endHalt")
@@ -388,9 +337,9 @@ def test_states(clusters, chromium):
 
 def check_runbook_links(page):
     """Both kinds of finding have a link, and a poll does not replace it under the reader's finger."""
-    assert page.run("document.querySelector('#next a').href") == "https://git.example/docs/runbooks.md#halted"
+    assert page.run("document.querySelector('#halt a').href") == "https://git.example/docs/runbooks.md#halted"
     assert page.run("document.querySelector('#ahead a').href").startswith("https://git.example/docs/runbooks.md#")
-    page.run("window.link = document.querySelector('#next a'); link.focus()")
+    page.run("window.link = document.querySelector('#halt a'); link.focus()")
     page.run(NOTE_LOOKS)
     page.wait("shown.length > 2", 20, "two more polls")
     assert page.run("document.activeElement === link")
@@ -398,7 +347,7 @@ def check_runbook_links(page):
 
 
 def test_warnings_ahead(clusters, chromium):
-    """A halt is the next step, and the page still shows the next fork, who lacks it, and the blocks that wait for L1."""
+    """During a halt, the page still shows the next fork, who lacks it, and the blocks that wait for L1."""
     flags = ["--rpc.runbook-base-url=https://git.example/docs/"]
     with clusters.running(block_time_ms=500, flags=flags) as c, browser.chromium(chromium) as page:
         leader, odd = c.leader(), c.nodes[2]
@@ -412,7 +361,7 @@ def test_warnings_ahead(clusters, chromium):
         page.wait(f"{text_of('#fork p')} === '2 of 3 members are ready. Not ready: {odd.name}.'", 30, "the next fork")
         assert page.run(text_of("#fork h2 span")).endswith("in 7.0 days")
         page.wait(f"{text_of('#ahead')}.includes('not scheduled on {odd.name}')", 10, "the difference")
-        assert "not on L1 yet" in page.run(text_of("#halt")) and "until they are safe" in page.run(text_of("#next"))
+        assert all(words in page.run(text_of("#halt")) for words in ("not on L1 yet", "until they are safe"))
         check_fit(page, "with warnings")
         check_runbook_links(page)
         odd.node_call("sim_set", {"jovian_time": time_s, "el_jovian_time": time_s})

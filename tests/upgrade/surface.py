@@ -39,9 +39,9 @@ LARGE_VALUES = ["--raft.snapshot-threshold=100000", "--raft.trailing-logs=100000
 
 
 def fields(value, path=""):
-    """Each field of a JSON value, and the type of each that is not null."""
+    """Each field of a JSON value, and the type of each that is not null. Only the status page may use `display`."""
     if isinstance(value, dict):
-        return {f for k, v in value.items() for f in {f"{path}.{k}"} | fields(v, f"{path}.{k}")}
+        return {f for k, v in value.items() if k != "display" for f in {f"{path}.{k}"} | fields(v, f"{path}.{k}")}
     if isinstance(value, list):
         return {f for v in value for f in fields(v, f"{path}[]")}
     kinds = {bool: "boolean", int: "number", float: "number", str: "string"}

@@ -8,6 +8,7 @@
 
 #include "rpcd/findings/verdict.h"
 #include "rpcd/status/status.h"
+#include "rpcd/status_page/display.h"
 #include "shared/base/clock.h"
 
 #include <stdio.h>
@@ -243,6 +244,64 @@ static char *finish(struct text *out)
     return text;
 }
 
+/* Fails unless the page's display of the last summarized status contains `part`. */
+static void expect_display(const char *part)
+{
+    struct doctor_report *report = doctor_check_status(&decoded);
+    struct verdict v;
+    struct text out = {0};
+    verdict_summarize(&decoded, report, &v);
+    display_put_json(&decoded, report, v.level, NULL, &out);
+    char *text = finish(&out);
+    if (strstr(text, part) == NULL)
+        fail_msg("%s lacks %s", text, part);
+    free(text);
+    free(report);
+}
+
+static void test_display(void **state)
+{
+    struct page_consensus c;
+    struct verdict v;
+    (void)state;
+    make_cluster(&c);
+    c.servers[1].report.unsafe_head.number = 99 - DOCTOR_LAG_BLOCKS;
+    c.servers[2].report.unsafe_head.number = 9;
+    summarize(&c, &(struct page_supervisor){0}, &v);
+    decoded.block_time_ms = 1000;
+    expect_display("{\"block_time_ms\":1000,\"last_block_level\":\"\",\"safe_head_level\":\"\"");
+    expect_display("[{\"level\":\"good\",\"role\":\"leader, sequencing\"");
+    expect_display("\"lag\":0},{\"level\":\"good\",\"role\":\"voter\"");
+    expect_display("\"lag\":90}]");
+
+    decoded.safe_head.is_known = true;
+    decoded.safe_lag_s = decoded.safe_interval_s + 1;
+    expect_display("\"safe_head_level\":\"warn\"");
+
+    decoded.stall_ms = 26000;
+    expect_display("{\"block_time_ms\":0,\"last_block_level\":\"bad\"");
+    expect_display("[{\"level\":\"warn\",\"role\":\"leader, stalled\"");
+
+    decoded.wait = WAIT_SAFE_HEAD;
+    decoded.members[1].eligibility = ELIGIBILITY_RECENTLY_FAILED;
+    decoded.members[1].failures = 2;
+    decoded.members[1].failing = HEALTH_BIT(HEALTH_PEERS);
+    expect_display("\"caption\":\"leader, waiting\"");
+    expect_display("in hold-down, gave up leadership 2×, too few peers");
+
+    decoded.op_node = &decoded.processes[0];
+    decoded.members[0].failing = HEALTH_BIT(HEALTH_NODE_HANGS);
+    expect_display("\"lag\":null");
+    expect_display("{\"level\":\"bad\",\"state\":\"not responding\"}");
+
+    /* The lost quorum is the next step, but the halt keeps its own. */
+    c.halt.kind = HALT_ORDERED;
+    c.servers[0].report.sequencing = 0;
+    c.servers[1].contact_age_ms = c.servers[2].contact_age_ms = LOST;
+    summarize(&c, &(struct page_supervisor){0}, &v);
+    expect_display("run conductorctl resume");
+}
+
 /* It keeps the newest ones. */
 static void test_history(void **state)
 {
@@ -266,6 +325,7 @@ int main(void)
         cmocka_unit_test(test_verdict_of_long_names),
         cmocka_unit_test(test_each_moment_of_a_lost_quorum),
         cmocka_unit_test(test_the_decoder_reads_only_keys_that_exist),
+        cmocka_unit_test(test_display),
         cmocka_unit_test(test_history),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
