@@ -18,13 +18,30 @@ A stall pages after 10 s without a leader, after 15 s without a sequencer, after
 otherwise after 75 s without a block, plus the scrape and evaluation intervals. A leader that only Prometheus cannot
 reach raises no critical alert.
 
+## Findings
+
+Each conductor exports the warnings and errors of `conductorctl doctor` as `op_conductor_finding`, with their `code` and
+`severity`. The label `member` names the member that has the fault, and `own` is `true` if that member is the one
+that reports it. The conductor also decides on the `response`:
+
+| `response` | Meaning | Alert, unless another rule selects the code |
+|---|---|---|
+| `page` | Users are affected or are about to be. | `OpConductorFindingPage` |
+| `ticket` | Any other fault. This includes the cause of a stall, because the stall itself pages. | `OpConductorFindingTicket` |
+| `reminder` | A state that planned work causes, such as an even number of voters | `OpConductorFindingReminder` |
+| `none` | A symptom of another finding, or a fault that the leader can judge better | None |
+
+The rules for a stall, a halt, the quorum, spares, restarts and a conductor that is down need no finding, so they also
+work with releases that export none. Advice is not exported, nor is what `doctor` finds only with a URL or `--dir`.
+
 ## Planned work
 
 Planned work raises no fault alert. A state that an operator may have forgotten raises a warning as a reminder.
 
 | Task | Alert |
 |---|---|
-| Transfer, reload, certificate renewal, membership change | None |
+| Transfer, reload, certificate renewal | None |
+| Membership change, `--raft.max-level`, shadow mode | `OpConductorFindingReminder`, if `doctor` still warns after two hours |
 | `node restart`, also with `--rolling` | None, if op-node answers within two minutes |
 | Restart or upgrade of the service | None, if the node is back within a minute. Otherwise drain it first. |
 | `drain`, also with stopped clients | `OpConductorDrained` after two hours |
@@ -86,9 +103,9 @@ source tree, and `runbook_file` is its path on a conductor's host or in its cont
 def table_row(rule: str) -> str:
     """`rule` is the text after "- alert: ". Each field must be on one line."""
     fields = dict(re.findall(r"^ +(?:labels: \{)?(\w+): (.+)$", rule, re.M))
-    link = f"[{rule.split()[0]}](../{fields['runbook'].removeprefix('docs/')})"
+    name, severity = rule.split()[0], fields["severity"].rstrip("}").split(",")[0]
     condition = fields["expr"].replace("|", "\\|")
-    return f"| {link} | {fields['severity'].rstrip('}')} | {fields.get('for', '0s')} | `{condition}` |"
+    return f"| [{name}](../runbooks.md#{name.lower()}) | {severity} | {fields.get('for', '0s')} | `{condition}` |"
 
 
 def generate(root: pathlib.Path) -> Files:

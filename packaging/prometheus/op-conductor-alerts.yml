@@ -4,6 +4,9 @@
 #
 # Scrape each cluster under its own job, at least every 30 s. "critical" means that users are affected or are about to be.
 # Planned work raises no fault alert. docs/reference/alerts.md explains both rules.
+#
+# The conductor decides what is a fault and what pages, and most rules only select its findings. The rules for a stall, the quorum,
+# spares, restarts and a conductor that is down must work without its judgement. Their label code names the finding for which they stand.
 groups:
   - name: op-conductor
     rules:
@@ -56,10 +59,10 @@ groups:
       - record: job:op_conductor_fork_left_seconds
         expr: min by (job) (op_conductor_rollup_config_left_seconds <= op_conductor_execution_fork_left_seconds or op_conductor_execution_fork_left_seconds)
 
-      # This series exists while a fault of op-batcher keeps blocks from L1. At least half of the members that know of an
-      # op-batcher must say so, because a partitioned member cannot see the holder.
-      - record: job:op_conductor_batcher_fault
-        expr: avg by (job) (sum by (job, instance) (op_conductor_batcher_state{state=~"not_running|not_loading|not_landing|no_funds"}) unless on (job, instance) op_conductor_batcher_state{state="unknown"} == 1) >= 0.5
+      # The findings that need an alert, once for each fault. A member knows its own faults best, so the reports of the others
+      # count only while it reports none. Only a member's own findings have the label instance.
+      - record: member:op_conductor_finding
+        expr: max without (own, severity) (op_conductor_finding{own="true",response!="none"}) or (group by (job, code, member, response) (op_conductor_finding{own="false",response!="none"}) unless on (job, member) op_conductor_finding{own="true"})
 
       # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
       # Replace job!="" to restrict this copy of the alert to one cluster.
@@ -75,7 +78,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorclusterdown{{ end }}'
 
       - alert: OpConductorSuperseded
-        expr: max by (job) (op_conductor_superseded) == 1 or max by (job) (op_conductor_other_cluster) == 1
+        expr: group by (job) (member:op_conductor_finding{code=~"superseded|other_cluster",response="page"})
         labels: {severity: critical}
         annotations:
           summary: "Another cluster has continued the chain of {{ $labels.job }}"
@@ -85,9 +88,9 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsuperseded{{ end }}'
 
       - alert: OpConductorHalted
-        expr: job:op_conductor_halted unless on (job) op_conductor_superseded == 1
+        expr: job:op_conductor_halted unless on (job) member:op_conductor_finding{code="superseded",response="page"}
         for: 15s
-        labels: {severity: critical}
+        labels: {severity: critical, code: halted}
         annotations:
           summary: "The chain of {{ $labels.job }} is halted"
           description: "An operator halted the chain or paused all conductors. `conductorctl doctor` shows who, why, and how to resume. Silence this alert only for the planned duration of the halt."
@@ -111,7 +114,7 @@ groups:
       - alert: OpConductorNoLeader
         expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
         for: 10s
-        labels: {severity: critical}
+        labels: {severity: critical, code: no_leader}
         annotations:
           summary: "Cluster {{ $labels.job }} has no leader"
           description: "No block can be committed. An election takes about a second, so quorum is probably lost."
@@ -133,7 +136,7 @@ groups:
       - alert: OpConductorNobodySequences
         expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
         for: 15s
-        labels: {severity: critical}
+        labels: {severity: critical, code: leader_idle}
         annotations:
           summary: "Cluster {{ $labels.job }} has no active sequencer"
           description: "The chain is stalled, even if a leader is elected. Run `conductorctl doctor`."
@@ -144,7 +147,7 @@ groups:
       - alert: OpConductorTwoSequence
         expr: sum by (job) (op_conductor_sequencing) > 1
         for: 30s
-        labels: {severity: critical}
+        labels: {severity: critical, code: follower_sequencing}
         annotations:
           summary: "Cluster {{ $labels.job }} has {{ $value }} active sequencers"
           description: "A follower's op-node has not stopped sequencing. The cluster rejects its blocks, but a client that bypasses its conductor forks the chain."
@@ -156,7 +159,7 @@ groups:
       - alert: OpConductorHeadStandsStill
         expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m]) unless on (job) job:op_conductor_shadowing
         for: 15s
-        labels: {severity: critical}
+        labels: {severity: critical, code: chain_stalled}
         annotations:
           summary: "The chain of {{ $labels.job }} is stalled"
           description: "The consensus head has not advanced for a minute. Run `conductorctl doctor` on the leader."
@@ -165,7 +168,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorheadstandsstill{{ end }}'
 
       - alert: OpConductorBlocksNotPublished
-        expr: max by (job) (op_conductor_blocks_not_published) == 1
+        expr: group by (job) (member:op_conductor_finding{code="blocks_not_published",response="page"})
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -176,28 +179,28 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorblocksnotpublished{{ end }}'
 
       - alert: OpConductorGossipMissing
-        expr: op_conductor_gossip_missing == 1 unless on (job) op_conductor_blocks_not_published == 1 unless on (job, instance) instance:op_conductor_maintenance
+        expr: member:op_conductor_finding{code="gossip_missing",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "op-node on {{ $labels.instance }} receives no blocks by gossip"
+          summary: "op-node on {{ $labels.member }} receives no blocks by gossip"
           description: "Its conductor replays the blocks, so the node stays healthy. Check op-node's peers."
           runbook: docs/runbooks.md#opconductorgossipmissing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorgossipmissing
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorgossipmissing{{ end }}'
 
       - alert: OpConductorPublishingSuspected
-        expr: op_conductor_publishing_suspected == 1 unless on (job) op_conductor_blocks_not_published == 1
+        expr: member:op_conductor_finding{code="publishing_suspected",response!="page"}
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is suspected of not publishing its blocks"
+          summary: "{{ $labels.member }} is suspected of not publishing its blocks"
           description: "While it led, no follower received its blocks by gossip. Repair its signer or its peers, and then run conductorctl transfer NAME. The alert ends when it publishes a block or its op-node restarts."
           runbook: docs/runbooks.md#opconductorpublishingsuspected
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpublishingsuspected
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpublishingsuspected{{ end }}'
 
       - alert: OpConductorEmptyBlocks
-        expr: max by (job) (op_conductor_empty_blocks) > 0
+        expr: member:op_conductor_finding{code="empty_blocks",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -218,51 +221,51 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorfutureblocks{{ end }}'
 
       - alert: OpConductorSafeHeadStandsStill
-        expr: op_conductor_node_safe_lag_seconds > op_conductor_node_safe_interval_seconds unless on (job, instance) instance:op_conductor_maintenance unless on (job) job:op_conductor_batcher_fault
+        expr: member:op_conductor_finding{code="safe_head_lag",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The safe head of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its unsafe head"
+          summary: "The safe head of {{ $labels.member }} is far behind its unsafe head"
           description: "op-batcher is down, op-node cannot reach L1, or an L1 reorg orphaned the unsafe blocks. The threshold is --healthcheck.safe-interval."
           runbook: docs/runbooks.md#opconductorsafeheadstandsstill
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsafeheadstandsstill
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsafeheadstandsstill{{ end }}'
 
       - alert: OpConductorBelowSafeMark
-        expr: op_conductor_node_below_safe_mark_seconds > 0 unless on (job, instance) instance:op_conductor_maintenance
+        expr: member:op_conductor_finding{code="below_safe_mark",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The safe head of {{ $labels.instance }} stays below the safe mark"
+          summary: "The safe head of {{ $labels.member }} stays below the safe mark"
           description: "op-node cannot follow L1 or its follow source. With op-supernode, the cluster may be building on an invalidated block."
           runbook: docs/runbooks.md#opconductorbelowsafemark
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorbelowsafemark
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbelowsafemark{{ end }}'
 
       - alert: OpConductorL1StandsStill
-        expr: op_conductor_node_l1_lag_seconds > 180 unless on (job, instance) instance:op_conductor_maintenance
+        expr: member:op_conductor_finding{code="l1_stale",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The L1 head of op-node on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          summary: "The L1 head of op-node on {{ $labels.member }} is old"
           description: "op-node's L1 endpoint is down or out of sync. Without new L1 blocks, the node cannot sequence for long."
           runbook: docs/runbooks.md#opconductorl1standsstill
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1standsstill
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1standsstill{{ end }}'
 
       - alert: OpConductorSequencerDrift
-        expr: op_conductor_node_l1_lag_seconds > 900 and op_conductor_sequencing == 1
+        expr: member:op_conductor_finding{code="l1_stale",response="page"}
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The L1 head of sequencer {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          summary: "The L1 head of sequencer {{ $labels.member }} is so old that the sequencer drift runs out"
           description: "At the maximum sequencer drift of 30 minutes, op-node stops including transactions. Repair the op-nodes' L1 endpoints."
           runbook: docs/runbooks.md#opconductorsequencerdrift
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencerdrift
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencerdrift{{ end }}'
 
       - alert: OpConductorForked
-        expr: max by (job) (op_conductor_forked_members) > 0
+        expr: group by (job, code) (member:op_conductor_finding{code=~"leader_forked|member_forked|on_discarded_blocks",response!="page"})
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -283,17 +286,17 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorunsafereorg{{ end }}'
 
       - alert: OpConductorBlockRefused
-        expr: max by (job) (op_conductor_refused_block_number) > 0
+        expr: group by (job) (member:op_conductor_finding{code="block_rejected",response="page"})
         labels: {severity: critical}
         annotations:
-          summary: "Most op-nodes of {{ $labels.job }} reject block {{ $value }}"
+          summary: "Most op-nodes of {{ $labels.job }} reject a committed block"
           description: "The leader keeps building on a possibly invalid block, and failover is impossible. `conductorctl doctor` names the nodes that reject it."
           runbook: docs/runbooks.md#opconductorblockrefused
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorblockrefused
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorblockrefused{{ end }}'
 
       - alert: OpConductorReorgUnproven
-        expr: max by (job) (op_conductor_unproven_reorg) > 0
+        expr: group by (job) (member:op_conductor_finding{code="unproven_reorg",response="page"})
         labels: {severity: critical}
         annotations:
           summary: "The chain of {{ $labels.job }} is stalled by an unconfirmed L1 reorg"
@@ -303,7 +306,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorreorgunproven{{ end }}'
 
       - alert: OpConductorOnOrphanedBlocks
-        expr: max by (job) (op_conductor_node_on_orphaned_blocks unless op_conductor_replica == 1) > 0
+        expr: group by (job) (member:op_conductor_finding{code="client_on_orphaned_blocks",response="page"})
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -314,19 +317,19 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductoronorphanedblocks{{ end }}'
 
       - alert: OpConductorStateMismatch
-        expr: op_conductor_state_mismatches_total > 0
+        expr: member:op_conductor_finding{code="state_mismatch",response!="page"}
         labels: {severity: warning}
         annotations:
-          summary: "The replicated state of {{ $labels.instance }} failed a consistency check"
+          summary: "The replicated state of {{ $labels.member }} failed a consistency check"
           description: "A Raft entry was invalid, or left the state machine inconsistent. The node keeps running. File a bug report with the output of `conductorctl report`."
           runbook: docs/runbooks.md#opconductorstatemismatch
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstatemismatch
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorstatemismatch{{ end }}'
 
       - alert: OpConductorL1EndpointUseless
-        expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
+        expr: op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1 and on (job, instance) member:op_conductor_finding{code="l1_endpoint_faulty",response!="page"}
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: warning, code: l1_endpoint_faulty}
         annotations:
           summary: "The L1 endpoint of {{ $labels.instance }} is unusable (state: {{ $labels.state }})"
           description: "The endpoint is unreachable or serves the wrong network, so it cannot confirm an L1 reorg. Check --l1.rpc."
@@ -335,9 +338,9 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1endpointuseless{{ end }}'
 
       - alert: OpConductorL1EndpointBehind
-        expr: op_conductor_l1_endpoint_lag_blocks > 5 unless op_conductor_l1_endpoint_lag_seconds <= 30
+        expr: op_conductor_l1_endpoint_lag_blocks > 0 and on (job, instance) member:op_conductor_finding{code="l1_endpoint_faulty",response!="page"} unless on (job, instance) op_conductor_l1_endpoint{state=~"silent|other_chain"} == 1
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: warning, code: l1_endpoint_faulty}
         annotations:
           summary: "The L1 endpoint of {{ $labels.instance }} is {{ $value }} blocks behind"
           description: "A lagging endpoint cannot confirm an L1 reorg. Repair the L1 node, or point --l1.rpc at a different one."
@@ -345,24 +348,23 @@ groups:
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorl1endpointbehind
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorl1endpointbehind{{ end }}'
 
-      # Every member counts, and one that is cut off sees too few copies, so the lowest count is taken. The value is the first block.
       - alert: OpConductorPayloadsBelowQuorum
-        expr: max by (job) (op_conductor_kept_below_quorum_first_number) and on (job) min by (job) (op_conductor_kept_below_quorum_blocks and (op_conductor_following == 1 or op_conductor_leader == 1)) > 0
+        expr: member:op_conductor_finding{code="payloads_below_quorum",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Fewer than a quorum of voters have unsafe blocks from {{ printf "%.0f" $value }} to {{ with printf "max(op_conductor_kept_below_quorum_last_number{job=%q})" $labels.job | query }}{{ . | first | value | printf "%.0f" }}{{ end }}'
+          summary: "Fewer than a quorum of the voters of {{ $labels.job }} have some unsafe blocks"
           description: "The chain continues, but one more lost disk could make these blocks impossible to replay. Do not replace a member or its storage. Run conductorctl doctor, and check op-batcher."
           runbook: docs/runbooks.md#opconductorpayloadsbelowquorum
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpayloadsbelowquorum
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpayloadsbelowquorum{{ end }}'
 
       - alert: OpConductorKeptBlocksCapped
-        expr: op_conductor_kept_capped == 1
+        expr: member:op_conductor_finding{code="retention_full",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has reached its payload retention cap"
+          summary: "{{ $labels.member }} has reached its payload retention cap"
           description: "The chain continues, but the oldest unsafe blocks cannot be replayed if all execution clients lose them. Check op-batcher, then --raft.keep-bytes and the free disk space."
           runbook: docs/runbooks.md#opconductorkeptblockscapped
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorkeptblockscapped
@@ -370,7 +372,7 @@ groups:
 
       # These two alerts wait, so that a rolling change raises neither.
       - alert: OpConductorRollupConfigsDiffer
-        expr: max by (job) (op_conductor_rollup_config_differences) > 0
+        expr: group by (job, code) (member:op_conductor_finding{code="rollup_config_differs"})
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -381,52 +383,52 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorrollupconfigsdiffer{{ end }}'
 
       - alert: OpConductorExecutionForkDiffers
-        expr: op_conductor_execution_fork_left_seconds < Inf
+        expr: max without (response) (member:op_conductor_finding{code="execution_fork_differs"})
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The clients of {{ $labels.instance }} disagree about a hard fork in {{ $value | humanizeDuration }}"
+          summary: "The clients of {{ $labels.member }} disagree about a hard fork"
           description: "op-node and its execution client schedule different forks. If all members do, the chain stops at that time. `conductorctl doctor` names the fork."
           runbook: docs/runbooks.md#opconductorexecutionforkdiffers
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorexecutionforkdiffers
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorexecutionforkdiffers{{ end }}'
 
-      # On the last day, a rolling change has half an hour. In the last hour, it has a minute.
+      # A rolling change has half an hour. In the last hour before the fork, it has a minute.
       - alert: OpConductorForkAtRisk
-        expr: job:op_conductor_fork_left_seconds < 3600 or (job:op_conductor_fork_left_seconds < 86400 and job:op_conductor_fork_left_seconds offset 30m < Inf)
+        expr: group by (job) (member:op_conductor_finding{code=~"rollup_config_differs|execution_fork_differs",response="page"}) and on (job) (job:op_conductor_fork_left_seconds < 3600 or job:op_conductor_fork_left_seconds offset 30m < Inf)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Clients of {{ $labels.job }} apply different hard forks in {{ $value | humanizeDuration }}"
+          summary: 'Clients of {{ $labels.job }} apply different hard forks in {{ with printf "min(job:op_conductor_fork_left_seconds{job=%q})" $labels.job | query }}{{ . | first | value | humanizeDuration }}{{ end }}'
           description: "The chain can then stop or lose committed blocks, and failover does not help. `conductorctl doctor` names the fork and the members."
           runbook: docs/runbooks.md#opconductorforkatrisk
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorforkatrisk
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorforkatrisk{{ end }}'
 
       - alert: OpConductorSequencingWindowClosing
-        expr: min by (job) (op_conductor_sequencing_window_left_seconds and op_conductor_sequencing_window_used_ratio >= 0.666) > 0
+        expr: member:op_conductor_finding{code="sequencing_window_closing",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Blocks of {{ $labels.job }} must reach L1 within {{ $value | humanizeDuration }}"
-          description: "The oldest block that is not safe has used two thirds of its sequencing window. Check op-batcher, and whether a halt withholds the blocks."
+          summary: 'Blocks of {{ $labels.job }} must reach L1 within {{ with printf "min(op_conductor_sequencing_window_left_seconds{job=%q})" $labels.job | query }}{{ . | first | value | humanizeDuration }}{{ end }}'
+          description: "The oldest block that is not safe has used most of its sequencing window. Check op-batcher, and whether a halt withholds the blocks."
           runbook: docs/runbooks.md#opconductorsequencingwindowclosing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowclosing
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowclosing{{ end }}'
 
       - alert: OpConductorSequencingWindowEnds
-        expr: min by (job) (op_conductor_sequencing_window_left_seconds and op_conductor_sequencing_window_used_ratio >= 0.833) unless on (job) max_over_time(op_conductor_sequencing_window_expired[1m]) == 1
+        expr: group by (job) (member:op_conductor_finding{code="sequencing_window_closing",response="page"}) unless on (job) max_over_time(member:op_conductor_finding{code="sequencing_window_expired",response="page"}[1m])
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Blocks of {{ $labels.job }} are replaced in {{ $value | humanizeDuration }} unless they reach L1"
-          description: "The oldest block that is not safe has used five sixths of its sequencing window. op-node then replaces it and all later blocks with empty ones."
+          summary: 'Blocks of {{ $labels.job }} are replaced in {{ with printf "min(op_conductor_sequencing_window_left_seconds{job=%q})" $labels.job | query }}{{ . | first | value | humanizeDuration }}{{ end }} unless they reach L1'
+          description: "The sequencing window of the oldest block that is not safe is about to end. op-node then replaces it and all later blocks with empty ones."
           runbook: docs/runbooks.md#opconductorsequencingwindowends
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorsequencingwindowends
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorsequencingwindowends{{ end }}'
 
       - alert: OpConductorSequencingWindowExpired
-        expr: max by (job) (max_over_time(op_conductor_sequencing_window_expired[1m])) == 1
+        expr: group by (job) (max_over_time(member:op_conductor_finding{code="sequencing_window_expired",response="page"}[1m]))
         labels: {severity: critical}
         annotations:
           summary: "The sequencing window of {{ $labels.job }} has expired"
@@ -448,7 +450,7 @@ groups:
 
       # Each move interrupts the fault for a moment, which must not restart the wait.
       - alert: OpConductorBatcherFails
-        expr: max_over_time(job:op_conductor_batcher_fault[2m])
+        expr: group by (job) (max_over_time(member:op_conductor_finding{code=~"batcher_not_running|batcher_not_loading|batcher_not_landing|batcher_funds_empty",response="page"}[2m]))
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -459,7 +461,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherfails{{ end }}'
 
       - alert: OpConductorBatcherStopped
-        expr: max by (job) (op_conductor_batcher_state{state="stopped"}) == 1 and max by (job) (op_conductor_unsafe_blocks) > 0
+        expr: member:op_conductor_finding{code="batcher_not_running",response!="page"}
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -470,7 +472,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherstopped{{ end }}'
 
       - alert: OpConductorBatcherFundsLow
-        expr: avg by (job) (op_conductor_batcher_funds_low) >= 0.5 unless max by (job) (op_conductor_batcher_state{state="no_funds"}) == 1
+        expr: member:op_conductor_finding{code="batcher_funds_low",response!="page"}
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -481,7 +483,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherfundslow{{ end }}'
 
       - alert: OpConductorBatcherDuplicated
-        expr: max by (job) (op_conductor_batcher_duplicated) == 1
+        expr: member:op_conductor_finding{code="batcher_duplicated",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -492,7 +494,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherduplicated{{ end }}'
 
       - alert: OpConductorBatcherRefused
-        expr: max by (job) (op_conductor_batcher_refused) == 1
+        expr: group by (job, code) (member:op_conductor_finding{code="batcher_refused",response!="page"})
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -503,7 +505,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherrefused{{ end }}'
 
       - alert: OpConductorBatcherLacksSpare
-        expr: max by (job) (op_conductor_batcher_lacks_spare) == 1
+        expr: member:op_conductor_finding{code="batcher_lacks_spare",response!="page"}
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -514,45 +516,44 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorbatcherlacksspare{{ end }}'
 
       - alert: OpConductorMemberUnpolled
-        expr: op_conductor_unpolled == 1
+        expr: member:op_conductor_finding{code="member_unpolled",response!="page"}
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "No proxy polls {{ $labels.instance }}, although other sequencers are polled"
+          summary: "No proxy polls {{ $labels.member }}, although other sequencers are polled"
           description: "Users' transactions may not reach it when it leads. Add it to the proxy's configuration."
           runbook: docs/runbooks.md#opconductormemberunpolled
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductormemberunpolled
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductormemberunpolled{{ end }}'
 
       - alert: OpConductorMinerApiFailing
-        expr: op_conductor_miner_api_failing == 1
+        expr: member:op_conductor_finding{code="miner_api_failing",response!="page"}
         labels: {severity: warning}
         annotations:
-          summary: "The execution client of {{ $labels.instance }} rejects op-batcher's throttling"
+          summary: "The execution client of {{ $labels.member }} rejects op-batcher's throttling"
           description: "It has answered miner_setMaxDASize with an error. An unmanaged op-batcher exits on that, and a managed one cannot throttle this node. Make it serve the miner API."
           runbook: docs/runbooks.md#opconductorminerapifailing
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorminerapifailing
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorminerapifailing{{ end }}'
 
-      # These limits are those of conductorctl doctor.
       - alert: OpConductorDiskSpaceLow
-        expr: op_conductor_disk_free_bytes < 0.1 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000)
+        expr: member:op_conductor_finding{code="disk_space_low",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} has only {{ $value | humanize }}B free"
+          summary: "The disk of {{ $labels.member }} is low on space"
           description: "The Raft storage is on that disk, and often the execution client's data too. All sequencers store the same chain, so their disks fill together."
           runbook: docs/runbooks.md#opconductordiskspacelow
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskspacelow
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordiskspacelow{{ end }}'
 
       - alert: OpConductorDiskAlmostFull
-        expr: op_conductor_disk_free_bytes < 0.03 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000) or (op_conductor_disk_free_bytes < 0.1 * clamp_max(op_conductor_disk_capacity_bytes, 1000000000000) and op_conductor_disk_left_seconds <= 86400)
+        expr: member:op_conductor_finding{code="disk_space_low",response="page"}
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is almost full, with {{ $value | humanize }}B free"
-          description: "Less than 3 % is free, or it will be full within a day. Enlarge it or free space, and check the other members' disks."
+          summary: "The disk of {{ $labels.member }} is almost full"
+          description: "Enlarge it or free space, and check the other members' disks. `conductorctl doctor` says how long the space lasts."
           runbook: docs/runbooks.md#opconductordiskalmostfull
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordiskalmostfull
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordiskalmostfull{{ end }}'
@@ -560,7 +561,7 @@ groups:
       - alert: OpConductorNoSpare
         expr: sum by (job) (op_conductor_ready) < 2 unless on (job) job:op_conductor_halted_or_catching_up
         for: 2m
-        labels: {severity: warning}
+        labels: {severity: warning, code: no_failover_target}
         annotations:
           summary: "Cluster {{ $labels.job }} has no ready failover target"
           description: "Fewer than two voters are ready to sequence, so the chain may stall if the leader fails."
@@ -569,11 +570,11 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornospare{{ end }}'
 
       - alert: OpConductorUnhealthy
-        expr: op_conductor_healthy == 0 unless on (job) job:op_conductor_halted_or_catching_up unless on (job, instance) instance:op_conductor_maintenance
+        expr: member:op_conductor_finding{code=~"unhealthy|op_node_unreachable",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "op-node on {{ $labels.instance }} is unhealthy"
+          summary: "op-node on {{ $labels.member }} is unhealthy"
           description: "`conductorctl doctor` and the `error` label of op_conductor_healthchecks_count name the failing health check."
           runbook: docs/runbooks.md#opconductorunhealthy
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorunhealthy
@@ -582,7 +583,7 @@ groups:
       - alert: OpConductorPeerLost
         expr: instance_server:op_conductor_silence_seconds > 5 unless (instance_server:op_conductor_silence_seconds < 1800 and op_conductor_peer_drained == 1) unless on (job, instance) op_conductor_removed == 1
         for: 1m
-        labels: {severity: warning}
+        labels: {severity: warning, code: member_unreachable}
         annotations:
           summary: "Member {{ $labels.server }} has been unreachable from {{ $labels.instance }} for {{ $value | humanizeDuration }}"
           description: "The member is down, or there is a network partition. Another failure may lose quorum."
@@ -594,7 +595,7 @@ groups:
       - alert: OpConductorWorkerDown
         expr: op_conductor_worker_up{worker!~"relay|op-node"} == 0 or (op_conductor_worker_up{worker="op-node"} == 0 unless on (job, instance) instance:op_conductor_maintenance)
         for: 30s
-        labels: {severity: warning}
+        labels: {severity: warning, code: process_down}
         annotations:
           summary: "Process {{ $labels.worker }} on {{ $labels.instance }} is down"
           description: "The process does not start, or is crash looping. `conductorctl events` shows its last output."
@@ -656,11 +657,11 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordiskbehind{{ end }}'
 
       - alert: OpConductorLogLags
-        expr: op_conductor_log_lag_seconds > 10
+        expr: member:op_conductor_finding{code="log_lags",response!="page"}
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The Raft log of {{ $labels.instance }} lags by {{ $value | humanizeDuration }}"
+          summary: "The Raft log of {{ $labels.member }} lags"
           description: "The member is not ready. If it is a voter and another one fails, the chain stalls until it has caught up. `conductorctl doctor` names the link or the disk."
           runbook: docs/runbooks.md#opconductorloglags
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglags
@@ -677,102 +678,101 @@ groups:
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornosnapshot
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornosnapshot{{ end }}'
 
-      # A short-lived certificate is due later than 14 days before its expiry. Releases up to 0.3.0 have no renewal metric.
       - alert: OpConductorCertificateExpires
-        expr: 0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 14 * 86400 unless op_conductor_certificate_renewal_timestamp_seconds > time()
+        expr: member:op_conductor_finding{code="certificate_expiring",response!="page"}
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The mTLS certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
+          summary: "The mTLS certificate of {{ $labels.member }} or its CA is due for renewal"
           description: "After expiry, the other conductors reject new connections from this node. Replace the --consensus.tls.cert and --consensus.tls.key files, or rotate the CA if conductorctl doctor says that it expires. No restart is needed."
           runbook: docs/runbooks.md#opconductorcertificateexpires
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpires
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcertificateexpires{{ end }}'
 
       - alert: OpConductorRpcCertificateExpires
-        expr: 0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 14 * 86400 unless op_conductor_rpc_certificate_renewal_timestamp_seconds > time()
+        expr: member:op_conductor_finding{code="rpc_certificate_expiring",response!="page"}
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The RPC certificate of {{ $labels.instance }} expires on {{ $value | humanizeTimestamp }}"
+          summary: "The RPC certificate of {{ $labels.member }} is due for renewal"
           description: "After expiry, HTTPS clients such as op-batcher cannot connect. Replace the --rpc.tls.cert and --rpc.tls.key files. No restart is needed."
           runbook: docs/runbooks.md#opconductorrpccertificateexpires
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorrpccertificateexpires
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorrpccertificateexpires{{ end }}'
 
-      # The certificates of a cluster are usually issued together, so they also expire together.
       - alert: OpConductorCertificateExpiryImminent
-        expr: (0 < op_conductor_certificate_expiry_timestamp_seconds < time() + 6 * 3600 unless op_conductor_certificate_renewal_timestamp_seconds > time()) or (0 < op_conductor_rpc_certificate_expiry_timestamp_seconds < time() + 6 * 3600 unless op_conductor_rpc_certificate_renewal_timestamp_seconds > time())
+        expr: max without (code) (member:op_conductor_finding{code=~"certificate_expiring|rpc_certificate_expiring",response="page"})
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A certificate of {{ $labels.instance }} is valid only until {{ $value | humanizeTimestamp }}"
+          summary: "A certificate of {{ $labels.member }} expires within hours, or has expired"
           description: "Renew it now, and restart nothing: only established connections survive the expiry. `conductorctl doctor` names the certificate."
           runbook: docs/runbooks.md#opconductorcertificateexpiryimminent
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateexpiryimminent
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcertificateexpiryimminent{{ end }}'
 
       - alert: OpConductorCertificateUnusable
-        expr: op_conductor_certificates_refused == 1
+        expr: member:op_conductor_finding{code="certificate_unusable",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The certificate files of {{ $labels.instance }} cannot be used"
+          summary: "The certificate files of {{ $labels.member }} cannot be used"
           description: "The conductor still uses the previous certificates, but a restart would fail. Its log says what is wrong with the files."
           runbook: docs/runbooks.md#opconductorcertificateunusable
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorcertificateunusable
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorcertificateunusable{{ end }}'
 
+      # A process that is down pages only if it is the relay of the leader.
       - alert: OpConductorNoFlashblocks
-        expr: op_conductor_sequencing == 1 and (op_conductor_flashblocks_silence_seconds > 5 or op_conductor_flashblocks_source_down == 1) unless on (job) job:op_conductor_halted_or_catching_up unless on (job) job:op_conductor_awaits_genesis unless on (job) job:op_conductor_shadowing
+        expr: max without (code) (member:op_conductor_finding{code=~"flashblocks_missing|process_down",response="page"})
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Leader {{ $labels.instance }} is not relaying flashblocks"
+          summary: "Leader {{ $labels.member }} is not relaying flashblocks"
           description: "Block production continues, but users get no preconfirmations. Run `conductorctl doctor` on that node."
           runbook: docs/runbooks.md#opconductornoflashblocks
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductornoflashblocks
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornoflashblocks{{ end }}'
 
       - alert: OpConductorFlashblocksSourceDown
-        expr: op_conductor_flashblocks_source_down == 1 unless on (job, instance) instance:op_conductor_maintenance
+        expr: member:op_conductor_finding{code="flashblocks_missing",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is disconnected from its flashblocks source"
+          summary: "{{ $labels.member }} receives no flashblocks from its source"
           description: "The node cannot relay flashblocks as leader. Run `conductorctl flashblocks` on that node."
           runbook: docs/runbooks.md#opconductorflashblockssourcedown
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorflashblockssourcedown
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorflashblockssourcedown{{ end }}'
 
       - alert: OpConductorPaused
-        expr: op_conductor_paused == 1 unless on (job) job:op_conductor_halted
+        expr: member:op_conductor_finding{code="paused",response!="page"}
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has been paused for 30 minutes"
+          summary: "{{ $labels.member }} has been paused for 30 minutes"
           description: "The conductor neither starts nor stops its sequencer, so it is not a failover target. Run `conductorctl unpause` there when maintenance is finished."
           runbook: docs/runbooks.md#opconductorpaused
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorpaused
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorpaused{{ end }}'
 
       - alert: OpConductorDrained
-        expr: op_conductor_drained == 1
+        expr: member:op_conductor_finding{code="drained",response!="page"}
         for: 2h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has been drained for two hours"
+          summary: "{{ $labels.member }} has been drained for two hours"
           description: "The node votes, but is not a failover target, even after a restart. Run `conductorctl undrain NAME` when maintenance is finished."
           runbook: docs/runbooks.md#opconductordrained
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductordrained
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductordrained{{ end }}'
 
       - alert: OpConductorStopped
-        expr: op_conductor_stopped == 1
+        expr: member:op_conductor_finding{code="conductor_stopped",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} was stopped by conductor_stop"
+          summary: "{{ $labels.member }} was stopped by conductor_stop"
           description: "The node still votes, but will not sequence until its service is restarted."
           runbook: docs/runbooks.md#opconductorstopped
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorstopped
@@ -781,7 +781,7 @@ groups:
       - alert: OpConductorNodeStopped
         expr: op_conductor_node_stopped == 1 unless op_conductor_drained == 1
         for: 30m
-        labels: {severity: warning}
+        labels: {severity: warning, code: process_down}
         annotations:
           summary: "op-node on {{ $labels.instance }} has been stopped for 30 minutes"
           description: "The node is not a failover target. Run `conductorctl node start` there when maintenance is finished."
@@ -790,22 +790,22 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductornodestopped{{ end }}'
 
       - alert: OpConductorOverridden
-        expr: op_conductor_leader_overridden == 1
+        expr: member:op_conductor_finding{code="overridden",response!="page"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A leader override is active on {{ $labels.instance }}"
+          summary: "A leader override is active on {{ $labels.member }}"
           description: "The conductor reports itself as leader regardless of Raft. Run `conductorctl override false` when disaster recovery is finished."
           runbook: docs/runbooks.md#opconductoroverridden
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductoroverridden
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductoroverridden{{ end }}'
 
       - alert: OpConductorVersionsDiffer
-        expr: count by (job) (count by (job, version) (op_conductor_info)) > 1
+        expr: member:op_conductor_finding{code="version_skew",response!="page"}
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Cluster {{ $labels.job }} runs {{ $value }} versions of op-conductor"
+          summary: "Cluster {{ $labels.job }} runs several versions of op-conductor"
           description: "A rolling upgrade or rollback may be unfinished."
           runbook: docs/runbooks.md#opconductorversionsdiffer
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorversionsdiffer
@@ -820,3 +820,38 @@ groups:
           runbook: docs/runbooks.md#opconductorloglost
           runbook_file: /usr/share/doc/op-conductor/runbooks.md#opconductorloglost
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductorloglost{{ end }}'
+
+      # The last three rules take each finding whose code is not on an alert above, whether that is pending or firing. They must
+      # stay last in this group, so that they see the alerts of the same evaluation. A cluster that already pages gets no second page.
+      - alert: OpConductorFindingPage
+        expr: member:op_conductor_finding{response="page"} unless on (job, code) ALERTS{alertname!~"OpConductorFinding.*"} unless on (job) ALERTS{severity="critical",alertname!~"OpConductorFinding.*"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has the urgent finding {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}"
+          description: "`conductorctl doctor`{{ with $labels.member }} on {{ . }}, or else on another member,{{ end }} describes the finding and its fix."
+          runbook: "docs/runbooks.md#{{ $labels.code }}"
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#{{ $labels.code }}
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#{{ $labels.code }}{{ end }}'
+
+      - alert: OpConductorFindingTicket
+        expr: member:op_conductor_finding{response="ticket"} unless on (job, code) ALERTS{alertname!~"OpConductorFinding.*"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has the finding {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}"
+          description: "`conductorctl doctor`{{ with $labels.member }} on {{ . }}, or else on another member,{{ end }} describes the finding and its fix."
+          runbook: "docs/runbooks.md#{{ $labels.code }}"
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#{{ $labels.code }}
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#{{ $labels.code }}{{ end }}'
+
+      - alert: OpConductorFindingReminder
+        expr: member:op_conductor_finding{response="reminder"} unless on (job, code) ALERTS{alertname!~"OpConductorFinding.*"}
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} still has the finding {{ $labels.code }}{{ with $labels.member }} on {{ . }}{{ end }}"
+          description: "`conductorctl doctor`{{ with $labels.member }} on {{ . }}, or else on another member,{{ end }} describes the finding and its fix."
+          runbook: "docs/runbooks.md#{{ $labels.code }}"
+          runbook_file: /usr/share/doc/op-conductor/runbooks.md#{{ $labels.code }}
+          runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#{{ $labels.code }}{{ end }}'

@@ -26,8 +26,6 @@ static void put_account(struct text *out, const struct batcher_account *a)
     put_duration(out, "op_conductor_batcher_funds_left_seconds",
                  "Time for which that balance lasts at the observed rate; NaN if it is unknown.",
                  batcher_overview_funds_left_s(a));
-    metrics_put_gauge(out, "op_conductor_batcher_funds_low", "1 if op-batcher's funds are low or used up.",
-                      a->funds == FUNDS_LOW || a->funds == FUNDS_EMPTY);
 }
 
 void metrics_put_batcher(struct text *out, const struct page_consensus *p, const struct page_server *self)
@@ -42,12 +40,6 @@ void metrics_put_batcher(struct text *out, const struct page_consensus *p, const
                       batcher_is_running(own));
     metrics_put_head(out, "op_conductor_batcher_starts_total", "counter", "Starts of op-batcher on this node.");
     text_put(out, "op_conductor_batcher_starts_total %" PRIu32 "\n", own->process.starts);
-    metrics_put_gauge(out, "op_conductor_batcher_duplicated", "1 if two instances of op-batcher run.", b.is_duplicated);
-    metrics_put_gauge(out, "op_conductor_batcher_lacks_spare",
-                      "1 if only one of several members can run the managed op-batcher.", b.lacks_spare);
-    metrics_put_gauge(out, "op_conductor_batcher_refused",
-                      "1 if this node has refused a call like op-batcher's in the last two minutes.",
-                      own->refusal != BATCHER_REFUSED_NOTHING);
     put_duration(out, "op_conductor_batcher_loaded_age_seconds",
                  "Time since op-batcher last loaded a block; NaN if it is unknown.", b.loaded_age_s);
     put_duration(out, "op_conductor_batcher_posted_age_seconds",

@@ -1,5 +1,6 @@
 #include "rpcd/metrics/call_metrics.h"
 
+#include "rpcd/metrics/finding_metrics.h"
 #include "rpcd/metrics/histogram.h"
 #include "rpcd/metrics/node_metrics.h"
 #include "rpcd/rpc/jsonrpc.h"
@@ -261,6 +262,7 @@ void metrics_serve(struct metrics *m, const struct metrics_gauges *gauges, struc
     text_put(&out, "} 1\n");
     metrics_put_gauge(&out, "op_conductor_up", "1 if the op-conductor has finished starting up.", 1);
     metrics_put_pages(m->status, &m->cpu, &out);
+    metrics_put_findings(m->status, &out);
     put_calls(m, &out);
     put_commits(m, gauges, &out);
     put_refusals(gauges->refusals, &out);

@@ -5,7 +5,6 @@
 #include "rpcd/metrics/outlook_metrics.h"
 #include "rpcd/status/flashblocks.h"
 #include "rpcd/status/heads.h"
-#include "rpcd/status/proxy_polls.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
@@ -320,10 +319,6 @@ static void put_copies(struct text *out, const struct page_consensus *p, const c
 {
     metrics_put_gauge(out, "op_conductor_kept_below_quorum_blocks",
                       "Unsafe blocks whose payloads fewer than a quorum of voters have.", p->copies.scarce.count);
-    metrics_put_gauge(out, "op_conductor_kept_below_quorum_first_number", "Lowest such block, or 0.",
-                      p->copies.scarce.first);
-    metrics_put_gauge(out, "op_conductor_kept_below_quorum_last_number", "Highest such block, or 0.",
-                      p->copies.scarce.last);
     metrics_put_gauge(out, "op_conductor_kept_awaited_blocks",
                       "Payloads of unsafe blocks that this node must fetch before maintenance goes on.",
                       strcmp(p->awaited_member, own_id) == 0 ? p->copies.awaited.count : 0);
@@ -526,9 +521,6 @@ void metrics_put_pages(const struct status *status, struct metrics_cpu *cpu, str
     metrics_put_outlook(out, &consensus, &find_member(&consensus, status->config->server_id)->report.outlook,
                         clock_wall_ms() / 1000);
     metrics_put_batcher(out, &consensus, find_member(&consensus, status->config->server_id));
-    metrics_put_gauge(out, "op_conductor_unpolled",
-                      "1 if this node can lead, and a proxy polls GET /leader on other voters but not here.",
-                      proxy_polls_omit(&consensus, find_member(&consensus, status->config->server_id)));
     metrics_put_gauge(out, "op_conductor_rpc_certificate_expiry_timestamp_seconds",
                       "Expiry time of the certificate of the RPC port; 0 without TLS.",
                       status->rpc_certificate_expires_s);

@@ -6,7 +6,7 @@ from watched_cluster import LONGEST_RANGE_S, cl, links, scene
 
 scenario = scene.scenario
 STALL = ("NobodySequences", "HeadStandsStill")
-STALE_HEADS = ("Unhealthy", "NoSpare")
+STALE_HEADS = ("Unhealthy", "NoSpare")  # Unhealthy is a symptom as soon as a member has found the cause of the stall.
 
 
 @scenario()
@@ -37,7 +37,7 @@ def lost_members(s):
     assert s.total("op_conductor_failovers_total") == 1
     second.kill_tree(signal.SIGSTOP)
     s.expect("a second host freezes", "NoLeader", within_s=45, may=[*STALL, "CommitsFail"])
-    s.expect("quorum stays lost", "NoLeader", "HeadStandsStill", *STALE_HEADS)
+    s.expect("quorum stays lost", "NoLeader", "HeadStandsStill", "NoSpare")
     third.kill_tree()
     s.start(third)
     s.expect("the last member restarts", "HeadStandsStill", hold_s=30)
@@ -56,7 +56,7 @@ def partitions(s):
     leader, second, _ = s.roles()
     network.set_around(leader.name, blocked=True)
     s.cut_gossip(leader)
-    s.expect("the leader is isolated", "PeerLost", "Unhealthy", hold_s=30, may=["CommitsFail"])
+    s.expect("the leader is isolated", "PeerLost", hold_s=90, may=["CommitsFail"])
     network.set_around(second.name, blocked=True)
     s.expect("all members are isolated", "NoLeader", within_s=45, may=[*STALL, "NoSpare"])
     s.expect("the partition lasts", "NoLeader", *STALL)
@@ -115,7 +115,7 @@ def crashes(s):
     aside = data.rename(node.dir / "aside")
     data.touch()
     node.kill_child("op-node")
-    s.expect("a follower's op-node cannot start", "WorkerDown", "Unhealthy", hold_s=0)
+    s.expect("a follower's op-node cannot start", "WorkerDown", hold_s=45)
     node.ctl("--yes", "node", "stop")
     data.unlink()
     aside.rename(data)
@@ -141,7 +141,7 @@ def no_spare(s):
 @scenario()
 def stalled_clients(s):
     s.switch_all(el_hang=1)
-    s.expect("all execution clients hang", "HeadStandsStill", *STALE_HEADS, may=[*STALL, "LeadershipUnsettled"])
+    s.expect("all execution clients hang", "HeadStandsStill", "NoSpare", may=[*STALL, "Unhealthy", "LeadershipUnsettled"])
     s.switch_all(el_hang=0)
     s.expect_clear(LONGEST_RANGE_S + 60)
 
@@ -213,6 +213,6 @@ def l1_faults(s):
     s.switch(node, l1_rpc_stuck=1)
     s.expect("--l1.rpc is stuck", "L1EndpointBehind", within_s=300)
     s.switch(node, l1_rpc_stuck=0, no_l1=1)
-    s.expect("an op-node loses L1", "L1StandsStill", "BelowSafeMark", within_s=300)
+    s.expect("an op-node loses L1", "L1StandsStill", within_s=300, may=["BelowSafeMark"])
     s.switch(node, no_l1=0)
     s.expect_clear(LONGEST_RANGE_S)

@@ -81,6 +81,8 @@ def membership(s):
     shutil.rmtree(node.raft_dir / node.name)
     s.bring_back(node)
     s.expect("replacement of a node")
+    s.expect_pending("FindingReminder:voter_count")
+    s.ctl("demote", node.name)
 
 
 @scenario(flashblocks=True)

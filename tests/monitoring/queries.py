@@ -24,11 +24,11 @@ ALERTS = ROOT / "packaging/prometheus/op-conductor-alerts.yml"
 DASHBOARD = ROOT / "packaging/grafana/op-conductor.json"
 # What is not a metric or a label in our queries.
 FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_quantile", "scalar", "time", "avg", "min",
-             "max_over_time", "last_over_time", "group", "delta", "idelta", "round", "clamp_max"}
+             "max_over_time", "last_over_time", "group", "delta", "idelta", "round"}
 WORDS = FUNCTIONS | {"and", "or", "unless", "by", "offset", "Inf"}
 TARGET_LABELS = {"job", "instance"}  # Prometheus adds them
 # Only there when something went wrong, or was done: no series in a cluster without trouble.
-MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{")
+MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{", "op_conductor_finding{")
 
 
 def alert_rules():
@@ -71,12 +71,12 @@ def parse(expression):
     """({metric: labels in its matchers}, labels in by(…)) of a query; anything else in it must be known."""
     metrics, grouping = {}, set()
     for name, recorded in reversed(recording_rules()):  # a rule may use earlier ones, and its own last result
-        expression = re.sub(rf"\b{name}\b(\{{job[^}}]*\}})?", f"({recorded.replace(name, '')})", expression)
+        expression = re.sub(rf"\b{name}\b(\{{[^}}]*\}})?", f"({recorded.replace(name, '')})", expression)
     expression = expression.replace("job:op_conductor_retired", "")  # operators record it
-    rest = re.sub(r"\[\w+\]|\boffset \w+", " ", expression)
-    for labels in re.findall(r"\b(?:by|on|ignoring) \(([^)]+)\)", rest):
+    rest = re.sub(r"\[\w+\]|\boffset \w+|\bALERTS\{[^}]*\}", " ", expression)
+    for labels in re.findall(r"\b(?:by|without|on|ignoring) \(([^)]+)\)", rest):
         grouping |= {label.strip() for label in labels.split(",")}
-    rest = re.sub(r"\b(?:by|on|ignoring|group_left) \([^)]*\)", " ", rest)
+    rest = re.sub(r"\b(?:by|without|on|ignoring|group_left) \([^)]*\)", " ", rest)
     for name, matchers in re.findall(r"\b((?:op_conductor|process)_\w+|up)\b(?:\{([^}]*)\})?", rest):
         metrics.setdefault(name, set()).update(re.findall(r"(\w+)\s*(?:=~|!~|!=|=)", matchers))
     rest = re.sub(r"\b(?:(?:op_conductor|process)_\w+|up)\b(?:\{[^}]*\})?", " ", rest)
@@ -112,9 +112,10 @@ def check_query(where, expression, known):
 def test_texts():
     tested = "".join(path.read_text() for path in (ROOT / "tests/monitoring").glob("*alerts_test.yml"))
     explained = "".join(page.read_text() for page in (ROOT / "docs").rglob("*.md"))
-    for name, _ in alert_rules():
-        # Once in the cluster without trouble, once where it fires, once where it does not yet.
-        assert len(re.findall(rf"alertname: {name}\b", tested)) >= 3, f"{name} is not tested in alerts_test.yml"
+    for name, expression in alert_rules():
+        # Once in the cluster without trouble, once where it fires, once where it does not yet. findings.py tests the others.
+        is_tested = "op_conductor_finding" in expression or len(re.findall(rf"alertname: {name}\b", tested)) >= 3
+        assert is_tested, f"{name} is not tested in alerts_test.yml"
         assert f"`{name}`" in explained, f"no page in docs/ explains {name}"
 
 
@@ -193,6 +194,7 @@ def c(clusters):
 @pytest.mark.smoke
 def test_names(c):
     known = {}
+    c.nodes[1].call("conductor_pause")  # A cluster without findings has no series that shows their labels.
     for n in c.nodes:
         for name, labels in exposed(exposition.parse(get(n.metrics_port, "/metrics"))).items():
             known.setdefault(name, set()).update(labels)

@@ -19,6 +19,21 @@ def metric(name, *args, **labels):
     return series(f"op_conductor_{name}", *args, **labels)
 
 
+def finding(code, response, values, member="", instance="a", job="mainnet"):
+    labels = f',code="{code}",member="{member}",own="{str(member == instance).lower()}",response="{response}"'
+    return metric("finding", values, labels, instance, job)
+
+
+def fork_in(seconds, job="mainnet"):
+    return [metric(f"{name}_left_seconds", seconds, job=job) for name in ("rollup_config", "execution_fork")]
+
+
+def count(time, total):
+    """So many alerts are firing, whatever their names."""
+    return {"expr": 'count(ALERTS{alertstate="firing"})', "eval_time": time,
+            "exp_samples": [{"labels": "{}", "value": total}]}
+
+
 def check(selector, time, alerts):
     return {"expr": f"group by (alertname) ({selector})", "eval_time": time,
             "exp_samples": [{"labels": f'{{alertname="OpConductor{name}"}}', "value": 1} for name in alerts]}
@@ -41,7 +56,7 @@ def situation(name, inputs, *checks, interval="10s"):
 VANISHES = metric("up", "1x5 stale")
 FOLLOWER = [metric("leader", "0x60"), metric("sequencing", "0x60")]
 HEAD_STOPS_AT_5M = metric("unsafe_head_number", "0+5x30 150x30")
-OP_NODE_DOWN = [metric("worker_up", "1x5 0x60", OP_NODE), metric("healthy", "1x5 0x60")]
+OP_NODE_DOWN = [metric("worker_up", "1x5 0x60", OP_NODE)]
 SEQUENCES = metric("sequencing", "1x60")
 NO_BLOCK = [metric("node_unsafe_head_number", "0x60"), metric("unsafe_head_number", "0x60")]
 TERMS = metric("raft_term", "1+1x6 7x30")
@@ -77,12 +92,12 @@ SITUATIONS = [
     situation("node stop", [*OP_NODE_DOWN, metric("node_stopped", "0x5 1x60")], until("10m")),
     situation("a drain excuses no other node",
               [*OP_NODE_DOWN, metric("drained", "1x60", instance="b"), metric("drained", "1x60", job="testnet")],
-              at("2m", "WorkerDown", "Unhealthy")),
+              at("2m", "WorkerDown")),
     situation("a drained node must still vote",
               [metric("worker_up", "0x9", ',worker="consensus"'), metric("drained", "1x9")], at("1m", "WorkerDown")),
     situation("op-node does not return from a requested restart",
               [*OP_NODE_DOWN, metric("worker_restarts_total", "0x5 1x60", OP_NODE),
-               metric("worker_failures_total", "0x60", OP_NODE)], until("3m"), at("5m", "WorkerDown", "Unhealthy")),
+               metric("worker_failures_total", "0x60", OP_NODE)], until("3m"), at("5m", "WorkerDown")),
     situation("op-node does not return from a crash",
               [*OP_NODE_DOWN, metric("worker_failures_total", "0x5 1x60", OP_NODE)],
               at("90s", "WorkerDown", "WorkerRestarted")),
@@ -103,35 +118,67 @@ SITUATIONS = [
               at("2m", "LeadershipUnsettled")),
     situation("a new chain waits for its genesis time",
               [SEQUENCES, metric("node_unsafe_lag_seconds", "0x30 1 0x29"), metric("healthy", "1x60"),
-               metric("node_unsafe_head_number", "0x31 5+5x28"), metric("unsafe_head_number", "0x31 5+5x28"),
-               metric("flashblocks_silence_seconds", "0+10x31 0x28")], until("10m")),
+               metric("node_unsafe_head_number", "0x31 5+5x28"), metric("unsafe_head_number", "0x31 5+5x28")], until("10m")),
     situation("the genesis time passes without a block",
-              [SEQUENCES, *NO_BLOCK, metric("node_unsafe_lag_seconds", "0x30 10+10x29"), metric("healthy", "1x60"),
-               metric("flashblocks_silence_seconds", "0+10x60")],
-              until("5m"), at("7m", "HeadStandsStill", "NoFlashblocks")),
+              [SEQUENCES, *NO_BLOCK, metric("node_unsafe_lag_seconds", "0x30 10+10x29"), metric("healthy", "1x60")],
+              until("5m"), at("7m", "HeadStandsStill")),
     situation("the op-nodes of a new cluster have no head",
               [*NO_BLOCK, metric("node_unsafe_lag_seconds", "0x60"), metric("healthy", "0x60")],
-              at("5m", "HeadStandsStill", "Unhealthy")),
+              at("5m", "HeadStandsStill")),
     situation("a node at genesis excuses no chain that has blocks",
               [metric("node_unsafe_head_number", "0x60"), metric("node_unsafe_lag_seconds", "0x60"),
                metric("healthy", "1x60"), HEAD_STOPS_AT_5M], at("7m", "HeadStandsStill")),
-    situation("a shadowing cluster has neither blocks nor a leader, nor Go's flashblocks",
+    situation("a shadowing cluster has neither blocks nor a leader",
               [metric("shadowing", "1x60"), metric("leader", "0x60"), metric("sequencing", "1x30 0x30"),
-               metric("unsafe_head_number", "0+5x5 0x55"), metric("flashblocks_silence_seconds", "0+10x60")],
+               metric("unsafe_head_number", "0+5x5 0x55")],
               until("10m")),
     situation("one emptied node that looks to Go excuses no stall",
               [metric("shadowing", "1x60", instance="b"), metric("shadowing", "0x60"), HEAD_STOPS_AT_5M],
               at("7m", "HeadStandsStill")),
     situation("the chain catches up after a long halt, then stops gaining",
-              [metric("halted", "1x11 0x80"), metric("sequencing", "0x11 1x80"), metric("healthy", "0x90"),
-               metric("ready", "0x90"), metric("flashblocks_silence_seconds", "60x90"),
+              [metric("halted", "1x11 0x80"), metric("sequencing", "0x11 1x80"), metric("ready", "0x90"),
                metric("node_unsafe_lag_seconds", "3000+10x11 3100-50x36 1300x40")],
-              until("8m", "Halted"), at("12m", "Unhealthy", "NoSpare", "NoFlashblocks")),
+              until("8m", "Halted"), at("12m", "NoSpare")),
+    situation("three members report one fault",
+              [finding("clock_skew", "ticket", "1x40", "b", name) for name in "abc"],
+              until("4m"), at("6m", "FindingTicket"), count("6m", 1)),
+    situation("a member's own finding replaces what the others see",
+              [finding("paused", "reminder", "1x40", "b", "b"), finding("member_not_ready", "ticket", "1x40", "b")],
+              until("29m"), at("31m", "Paused"), interval="1m"),
+    situation("a symptom raises no alert", [finding("unhealthy", "none", "1x60", "a")], until("10m")),
+    situation("a rule that needs no finding stands for it",
+              [metric("peer_contact_age_seconds", "10+10x60", PEER), finding("member_unreachable", "ticket", "1x60", "b")],
+              until("10m", "PeerLost")),
+    situation("a superseded cluster pages once", [metric("halted", "1x30"), finding("superseded", "page", "1x30")],
+              until("5m", "Superseded")),
+    situation("op-batcher fails on each candidate in turn, and then has no funds",
+              [finding("batcher_not_running", "page", "1 1 stale 1 stale"),
+               finding("batcher_not_loading", "page", "_x4 1 1 stale"),
+               *(finding("batcher_funds_empty", "page", "_x6 1x9", instance=name) for name in "ab")],
+              until("4m"), at("5m", "BatcherFails"), until("15m", "BatcherFails"), count("15m", 1), interval="1m"),
+    situation("op-batcher is down for two minutes", [finding("batcher_not_running", "page", "1 1 1 stale")],
+              until("10m"), interval="1m"),
+    situation("a rolling change on the last day before a fork has half an hour",
+              [finding("rollup_config_differs", "page", "1x40"), *fork_in("80000-60x40")],
+              until("30m"), at("32m", "ForkAtRisk"), interval="1m"),
+    situation("a difference appears ten minutes before the fork",
+              [finding("rollup_config_differs", "page", "1x9"), *fork_in("600-60x9")],
+              at("2m", "ForkAtRisk"), interval="1m"),
+    situation("an L1 endpoint is silent, and therefore behind",
+              [finding("l1_endpoint_faulty", "ticket", "1x60", "a"), metric("l1_endpoint_lag_blocks", "9x60"),
+               metric("l1_endpoint", "1x60", ',state="silent"')], until("10m", "L1EndpointUseless")),
+    situation("an L1 endpoint is stuck",
+              [finding("l1_endpoint_faulty", "ticket", "1x60", "a"), metric("l1_endpoint_lag_blocks", "9x60")],
+              until("10m", "L1EndpointBehind")),
 ]
+
+
+def run_promtool(promtool, test, directory):
+    file = directory / "test.yml"
+    file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": test["interval"], "tests": [test]}))
+    assert subprocess.run([promtool, "test", "rules", file]).returncode == 0
 
 
 @pytest.mark.parametrize("test", SITUATIONS, ids=lambda test: as_id(test["name"]))
 def test_situation(test, tmp_path, prometheus_program):
-    file = tmp_path / "test.yml"
-    file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": test["interval"], "tests": [test]}))
-    assert subprocess.run([prometheus_program("promtool"), "test", "rules", file]).returncode == 0
+    run_promtool(prometheus_program("promtool"), test, tmp_path)

@@ -11,7 +11,7 @@ import time
 
 from queries import ALERTS, ROOT, ask, cl
 
-sys.path += [str(ROOT / "tests" / name) for name in ("scenarios", "upgrade", "chaos")]
+sys.path += [str(ROOT / "tests" / name) for name in ("scenarios", "upgrade", "chaos", "runner")]
 scene, certificates, releases, links = map(importlib.import_module, ("scene", "certificates", "releases", "links"))
 
 INTERVAL_S = 5  # as in the chart
@@ -60,7 +60,8 @@ class Prometheus:
 
 
 class WatchedCluster(scene.Scene):
-    """A cluster under its own job. Alerts are named without the prefix OpConductor.
+    """A cluster under its own job. Alerts are named without the prefix OpConductor, and the catch-all ones
+    with their code, as in FindingTicket:clock_skew.
 
     The methods expect and expect_clear together account for every alert that fires during the cluster's life."""
 
@@ -98,7 +99,9 @@ class WatchedCluster(scene.Scene):
     def alerts(self, state="firing", within_s=0):
         selector = f'ALERTS{{job="{self.name}",alertstate=~"{state}"}}'
         found = self.prometheus.query(f"max_over_time({selector}[{within_s}s])" if within_s else selector)
-        return {series["metric"]["alertname"].removeprefix("OpConductor") for series in found}
+        names = {(series["metric"]["alertname"].removeprefix("OpConductor"), series["metric"].get("code"))
+                 for series in found}
+        return {f"{name}:{code}" if name.startswith("Finding") else name for name, code in names}
 
     def wait_alerts(self, what, is_done, timeout_s):
         def look():

@@ -111,7 +111,7 @@ MAY_INCLUDE = {
         "status_page": "findings status status_reader",
         "core": "access rpc status status_page",
         "conductorctl": "access rpc status_reader",
-        "metrics": "access rpc status status_reader",
+        "metrics": "access findings rpc status status_reader",
         "conductorctl/cluster": "conductorctl findings status_reader",
         "conductorctl/doctor": "conductorctl findings status_reader",
         "conductorctl/history": "conductorctl conductorctl/cluster status_reader",

@@ -43,6 +43,8 @@ ACCEPTED = (
     ("monitoring.alerts=true,monitoring.serviceMonitor=true", 'job:op_conductor_expected{job="op-conductor/chain/a"}'),
     ('monitoring.alerts=true,monitoring.runbookBaseUrl="https://a/docs/"',
      "runbook_url: 'https://a/docs/runbooks.md#opconductornoleader'"),
+    ('monitoring.alerts=true,monitoring.runbookBaseUrl="https://a/docs"',
+     "runbook_url: 'https://a/docs/runbooks.md#{{ $labels.code }}'"),
     ('monitoring.runbookBaseUrl="https://a/docs"', '"--rpc.runbook-base-url=https://a/docs"'),
     ("monitoring.dashboard=true", '"panels"'),
     ('execution.url="ws://127.0.0.1:8546"', '"--execution.rpc=ws://127.0.0.1:8546"'),

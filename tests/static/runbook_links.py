@@ -32,11 +32,12 @@ def check_runbooks():
         if len(own) != 1 or f"`{name}`" not in own[0]:
             yield f"exactly one runbook must name {name} and have its anchor"
     for name, rule in alerts.items():
-        if not re.search(rf"runbook: \"?docs/runbooks.md#{name.lower()}\b", rule):
+        anchor = re.escape("{{ $labels.code }}") if name.startswith("OpConductorFinding") else rf"{name.lower()}\b"
+        if not re.search(rf"runbook: \"?docs/runbooks.md#{anchor}", rule):
             yield f"the alert {name} does not link to its runbook"
-        if not re.search(rf"runbook_file: {MANUAL_DIR}runbooks.md#{name.lower()}\b", rule):
+        if not re.search(rf"runbook_file: {MANUAL_DIR}runbooks.md#{anchor}", rule):
             yield f"the alert {name} does not name the installed file of its runbook"
-        if not re.search(rf"runbook_url: .*/runbooks.md#{name.lower()}\b", rule):
+        if not re.search(rf"runbook_url: .*/runbooks.md#{anchor}", rule):
             yield f"the alert {name} has no runbook_url that leads to its runbook"
 
 

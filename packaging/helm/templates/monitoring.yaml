@@ -30,7 +30,7 @@ metadata:
 {{- if .Values.monitoring.serviceMonitor }}{{ $rules = replace `job!=""` (printf "job=%q" $job) $rules }}{{ end }}
 {{- with .Values.monitoring.runbookBaseUrl }}
 {{- $link := printf "%s${1}" (trimSuffix "/" .) }}
-{{- $rules = regexReplaceAll `\{\{ with query "op_conductor:runbooks" [^/]*(/runbooks.md#\w+)\{\{ end \}\}` $rules $link }}
+{{- $rules = regexReplaceAll `\{\{ with query "op_conductor:runbooks" [^/]*(/runbooks.md#(?:\w+|\{\{ \$labels.code \}\}))\{\{ end \}\}` $rules $link }}
 {{- end }}
 spec: {{- $rules | nindent 2 }}
 {{- end }}
