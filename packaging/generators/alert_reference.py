@@ -26,8 +26,8 @@ that reports it. The conductor also decides on the `response`:
 
 | `response` | Meaning | Alert, unless another rule selects the code |
 |---|---|---|
-| `page` | Users are affected or are about to be. | `OpConductorFindingPage` |
-| `ticket` | Any other fault. This includes the cause of a stall, because the stall itself pages. | `OpConductorFindingTicket` |
+| `page` | A fault that affects users, or is about to | `OpConductorFindingPage` |
+| `ticket` | Any other fault, also the cause of a stall, which pages by itself | `OpConductorFindingTicket` |
 | `reminder` | A state that planned work causes, such as an even number of voters | `OpConductorFindingReminder` |
 | `none` | A symptom of another finding, or a fault that the leader can judge better | None |
 
@@ -41,7 +41,7 @@ Planned work raises no fault alert. A state that an operator may have forgotten 
 | Task | Alert |
 |---|---|
 | Transfer, reload, certificate renewal | None |
-| Membership change, `--raft.max-level`, shadow mode | `OpConductorFindingReminder`, if `doctor` still warns after two hours |
+| Membership change, `--raft.max-level`, migration | `OpConductorFindingReminder`, if a warning lasts for two hours |
 | `node restart`, also with `--rolling` | None, if op-node answers within two minutes |
 | Restart or upgrade of the service | None, if the node is back within a minute. Otherwise drain it first. |
 | `drain`, also with stopped clients | `OpConductorDrained` after two hours |

@@ -123,7 +123,7 @@ def crashes(s):
     s.expect_clear(LONGEST_RANGE_S + 60)
 
 
-@scenario(nodes=4, kinds={3: scene.WitnessNode})
+@scenario(nodes=4, kinds={3: scene.WitnessNode}, l1_rpc=True)
 def no_spare(s):
     _, spare, standby, _ = s.roles()
     s.ctl("demote", standby.name)
@@ -141,7 +141,8 @@ def no_spare(s):
 @scenario()
 def stalled_clients(s):
     s.switch_all(el_hang=1)
-    s.expect("all execution clients hang", "HeadStandsStill", "NoSpare", may=[*STALL, "Unhealthy", "LeadershipUnsettled"])
+    s.expect("all execution clients hang", "HeadStandsStill", "NoSpare",
+             may=[*STALL, "Unhealthy", "LeadershipUnsettled"])
     s.switch_all(el_hang=0)
     s.expect_clear(LONGEST_RANGE_S + 60)
 
@@ -216,3 +217,16 @@ def l1_faults(s):
     s.expect("an op-node loses L1", "L1StandsStill", within_s=300, may=["BelowSafeMark"])
     s.switch(node, no_l1=0)
     s.expect_clear(LONGEST_RANGE_S)
+
+
+@scenario(clock_shift_s={2: 0})
+def wrong_clock(s):
+    """No named alert covers this fault. Each member sees it, and the one with the wrong clock sees it twice."""
+    odd = s.c.nodes[2]
+    if s.roles()[0] is odd:
+        s.ctl("transfer")
+    odd.preloaded.set(-120)
+    s.expect("a follower's clock is two minutes behind", "FindingTicket:clock_skew", within_s=360)
+    [alert] = s.prometheus.query(f'ALERTS{{job="{s.name}",alertstate="firing"}}')
+    assert alert["metric"]["member"] == odd.name
+    odd.preloaded.set(0)

@@ -3,7 +3,7 @@ import json
 import os
 import shutil
 
-from watched_cluster import certificates, releases, scene
+from watched_cluster import certificates, releases, scene, shadow
 
 scenario = scene.scenario
 LONG_S = 140  # exceeds the "for" of OpConductorNoSpare and of the alerts about a failed node
@@ -159,3 +159,20 @@ def upgrade_and_rollback(s):
             releases.use(node, programs)
             s.bring_back(node)
             s.expect(f"{what} of {node.name}", hold_s=30)
+
+
+@scenario(**shadow.UNMANAGED)
+def migration_from_go(s):
+    with shadow.under_go(s) as go:
+        trial = shadow.Trial(s, go)
+        for node, port in zip(s.c.nodes, s.metrics_ports):
+            s.node_flags[node.index].append(f"--metrics.port={port}")
+        trial.enter()
+        s.discover(s.c.nodes)
+        s.expect("shadow mode", hold_s=LONG_S)
+        assert s.total("op_conductor_shadowing") == 3
+        s.expect_pending()
+        for command in ("take-over", "hand-back", "take-over"):
+            trial.wait_switchable("on", "off")
+            trial.switch(command)
+            s.expect(command, hold_s=90)

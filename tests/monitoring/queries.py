@@ -28,7 +28,7 @@ FUNCTIONS = {"sum", "max", "count", "rate", "increase", "changes", "histogram_qu
 WORDS = FUNCTIONS | {"and", "or", "unless", "by", "offset", "Inf"}
 TARGET_LABELS = {"job", "instance"}  # Prometheus adds them
 # Only there when something went wrong, or was done: no series in a cluster without trouble.
-MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{", "op_conductor_finding{")
+MAY_BE_EMPTY = ("op_conductor_rpc_server_responses_total{", "op_conductor_healthchecks_count{")
 
 
 def alert_rules():

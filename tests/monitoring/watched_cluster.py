@@ -13,6 +13,8 @@ from queries import ALERTS, ROOT, ask, cl
 
 sys.path += [str(ROOT / "tests" / name) for name in ("scenarios", "upgrade", "chaos", "runner")]
 scene, certificates, releases, links = map(importlib.import_module, ("scene", "certificates", "releases", "links"))
+shadow = importlib.import_module("shadow")
+scene.SCENARIOS.clear()  # That module has registered its own scenarios.
 
 INTERVAL_S = 5  # as in the chart
 SETTLE_S = 3 * INTERVAL_S  # until a change has been scraped and evaluated
@@ -65,9 +67,9 @@ class WatchedCluster(scene.Scene):
 
     The methods expect and expect_clear together account for every alert that fires during the cluster's life."""
 
-    def __init__(self, prometheus, bin_dir, name, directory, flashblocks=False, **options):
+    def __init__(self, prometheus, bin_dir, name, directory, flashblocks=False, block_time_ms=2000, **options):
         # Many clusters share the machine, so the timeouts are generous.
-        super().__init__(bin_dir, name, directory, block_time_ms=2000,
+        super().__init__(bin_dir, name, directory, block_time_ms=block_time_ms,
                          flags=["--raft.heartbeat-timeout=2s", "--metrics.enabled", "--metrics.addr=127.0.0.1"],
                          **options)
         self.prometheus = prometheus
