@@ -5,6 +5,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/events/event_ring.h"
 #include "supervisor/check/check_kernel.h"
 #include "supervisor/open_port.h"
 #include "supervisor/process/orphans.h"
@@ -104,6 +105,21 @@ static void open_recorder(struct runtime *rt, uint64_t now_ns)
     recorder_put(rt->recorder, now_ns, &r);
 }
 
+static void inherit_history(struct runtime *rt)
+{
+    struct event_reader *history = rt->recorder != NULL ? event_reader_open(recorder_history_fd(rt->recorder)) : NULL;
+    if (history == NULL)
+        return;
+    uint64_t own_first;
+    (void)event_reader_run(history, &own_first);
+    for (uint64_t i = event_reader_oldest(history); i < own_first; i++) {
+        struct event_record r;
+        if (event_reader_get(history, i, &r) == 0)
+            conductor_inherit_record(rt->conductor, &r);
+    }
+    event_reader_close(history);
+}
+
 static int make_op_node(struct runtime *rt, char *const envp[], char *error, size_t error_size)
 {
     char address[128], url[256];
@@ -181,6 +197,7 @@ int setup_make(struct runtime *rt, char *const envp[], char *error, size_t error
         return -ENOMEM;
     if (recorder_has_left_recover_mode_on(rt->recorder))
         conductor_inherit_recover_mode(rt->conductor);
+    inherit_history(rt);
     return 0;
 }
 

@@ -1,11 +1,13 @@
 #include "consensus/offline/backup.h"
 
+#include "consensus/disk/event_file.h"
 #include "consensus/disk/identity_file.h"
 #include "consensus/disk/segment.h"
 #include "consensus/offline/check_copy.h"
 #include "consensus/offline/copy_storage.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
+#include "shared/events/event_ring.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -324,10 +326,28 @@ int backup_inspect(const char *dir, int (*inspect)(const char *copy))
     return run(&c, to);
 }
 
+/* A machine without a history gets none here, because the conductor begins it with its first start. */
+static void record_restore(const char *dir)
+{
+    char path[PATH_MAX];
+    struct event_record r = event_record_make(RECORDED_MILESTONE, MILESTONE_ORDER, "");
+    const char *slash = strrchr(dir, '/');
+    snprintf(r.text, sizeof r.text, "%.128s was restored from a backup", slash != NULL ? slash + 1 : dir);
+    offline_describe_caller(r.detail);
+    snprintf(path, sizeof path, "%s" HISTORY_FILE_SUFFIX, dir);
+    if (access(path, F_OK) != 0)
+        return;
+    snprintf(path, sizeof path, "%s" EVENT_FILE_SUFFIX, dir);
+    if (access(path, F_OK) == 0)
+        event_file_append(dir, &r);
+}
+
 int backup_restore(const char *from, const char *dir, bool is_dry_run, bool is_forced)
 {
     struct copy c = {.from = from, .is_restore = true, .is_dry_run = is_dry_run, .is_forced = is_forced};
     int code = run(&c, dir);
+    if (code == EXIT_DONE && !is_dry_run)
+        record_restore(c.to);
     if (code == EXIT_DONE && is_dry_run)
         printf("This was a dry run: nothing was changed. A restore needs %s to be missing or empty. If it has files, "
                "move it aside and keep it, because it may have newer blocks than the backup.\n",

@@ -29,10 +29,14 @@ struct force {
     uint64_t raft_id;
 };
 
+static char caller[WHO_SIZE]; /* Who runs the command, from before become_owner(). */
+
 /* Switches from root to the owner of `dir`, so that the service's user can read the files that this command writes. */
 static int become_owner(const char *dir)
 {
     struct stat owner;
+    if (caller[0] == '\0')
+        offline_describe_caller(caller);
     if (geteuid() == 0 && stat(dir, &owner) == 0 && (setgid(owner.st_gid) != 0 || setuid(owner.st_uid) != 0))
         return offline_fail(dir, "cannot switch to the owner of the directory", -errno);
     return EXIT_DONE;
@@ -113,6 +117,7 @@ static void record_event(const struct force *f)
     r.term = f->log.last_term;
     snprintf(r.subject, sizeof r.subject, EVENT_FORCE_NEW_CLUSTER);
     snprintf(r.text, sizeof r.text, "(the previous cluster had %u members)", f->members.count);
+    event_set_by(&r, caller);
     event_file_append(f->dir, &r);
 }
 

@@ -6,10 +6,12 @@
 #include "shared/base/control_char.h"
 #include "shared/base/err.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,6 +19,20 @@ int offline_fail(const char *path, const char *what, int rc)
 {
     fprintf(stderr, "%s: %s: %s\n", path, what, err_text(rc));
     return EXIT_NOT_DONE;
+}
+
+void offline_describe_caller(char ret[WHO_SIZE])
+{
+    char name[33] = "";
+    const char *claim = getenv("SUDO_USER");
+    if (claim == NULL || claim[0] == '\0')
+        claim = getenv("LOGNAME");
+    for (size_t i = 0; claim != NULL && claim[i] != '\0' && i < sizeof name - 1; i++)
+        name[i] = isalnum((unsigned char)claim[i]) || strchr("._-@", claim[i]) != NULL ? claim[i] : '_';
+    if (name[0] != '\0')
+        snprintf(ret, WHO_SIZE, "%s (uid %u)", name, (unsigned)getuid());
+    else
+        snprintf(ret, WHO_SIZE, "uid %u", (unsigned)getuid());
 }
 
 int offline_check_directory(const char *dir)

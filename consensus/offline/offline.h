@@ -19,6 +19,8 @@ struct offline_storage {
 
 /* Prints "PATH: WHAT: ERROR", where ERROR is the text of `rc`. Returns EXIT_NOT_DONE. */
 int offline_fail(const char *path, const char *what, int rc);
+/* Names who runs this command, as rpcd names a user of the admin socket. The name is only that user's claim. */
+void offline_describe_caller(char ret[WHO_SIZE]);
 /* Returns EXIT_USAGE if the directory has no identity file, otherwise EXIT_DONE. */
 int offline_check_directory(const char *dir);
 /* Locks and recovers the storage, as a server does at startup. Call offline_close() even if this function fails. */

@@ -6,13 +6,13 @@ _op_conductor() {
 complete -o default -F _op_conductor op-conductor
 
 _conductorctl() {
-    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members history timeline events report settings payload flashblocks batcher doctor node discarded help reload wait-ready pause unpause drain undrain stop transfer restart backup bootstrap add-voter add-nonvoter demote remove bench-disk migrate shadow token pki invite rollout halt resume override adopt-head accept-loss restore force-new-cluster call'
+    local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]} word words='status leader active members history timeline events report settings payload flashblocks batcher doctor node discarded help reload wait-ready pause unpause drain undrain stop transfer restart note-deploy backup bootstrap add-voter add-nonvoter demote remove bench-disk migrate shadow token pki invite rollout halt resume override adopt-head accept-loss restore force-new-cluster call'
     case $prev in
         --rpc|--ca) COMPREPLY=($(compgen -f -- "$cur")); return ;;
         bench-disk|backup|restore|force-new-cluster|--dir) COMPREPLY=($(compgen -d -- "$cur")); return ;;
         batcher) COMPREPLY=($(compgen -W 'flush move restart start stop' -- "$cur")); return ;;
         node) COMPREPLY=($(compgen -W 'logs restart start stop' -- "$cur")); return ;;
-        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup batcher bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help history invite leader members migrate node options override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
+        help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup batcher bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help history invite leader members migrate node note-deploy options override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
         shadow) COMPREPLY=($(compgen -W 'hand-back take-over' -- "$cur")); return ;;
         token) COMPREPLY=($(compgen -W 'batcher node operate read' -- "$cur")); return ;;
         pki) COMPREPLY=($(compgen -W 'init issue' -- "$cur")); return ;;
@@ -58,11 +58,11 @@ _conductorctl() {
             status) words='--node --verbose --watch' ;;
             stop) words='--node' ;;
             timeline) words='--since --limit --follow' ;;
-            transfer) words='--node --force --if-healthy' ;;
+            transfer) words='--node --force --reason --if-healthy' ;;
             undrain) words='--node' ;;
             unpause) words='--node --all --force' ;;
             wait-ready) words='--node --ready --leading --publishing --timeout' ;;
-            discarded|help|invite|payload|pki|report|rollout|token) words='' ;;
+            discarded|help|invite|note-deploy|payload|pki|report|rollout|token) words='' ;;
         esac
     done
     COMPREPLY=($(compgen -W "--rpc --ca --json --yes --help --version $words" -- "$cur"))

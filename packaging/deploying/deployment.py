@@ -17,6 +17,7 @@ from deploying.files import (NEW_SEED, SEED, USED, check_keys_fit, describe_diff
 from deploying.hosts import Host, check_left_overs, read_env_files, read_hosts
 from deploying.job import Job
 from deploying.locks import holding_locks
+from deploying.notes import noting_run
 from deploying.output import say, show
 from deploying.phases import former_candidates, look, outcome, plan, schedule, single_sequencer
 from deploying.remote import Remote
@@ -216,4 +217,6 @@ def run(options: Options, hosts: list[Host], remote: Remote) -> None:
             elif holder := next((host.facts.holder for host in hosts if host.facts.holder), ""):
                 say(f"warning: the hosts are locked by {holder}, so this plan may soon be outdated")
             look.look_at_cluster(job)  # Another run may have ended between the first look and the lock.
+        if not options.is_dry_run:
+            stack.enter_context(noting_run(job, options.action))
         act(options, job)

@@ -20,6 +20,7 @@ from deploying.syntax import MANUAL, Failure
 
 SETTLE_S = 10  # Enough for an election, and for the members to notice that one of them has died or returned.
 POLL_S = 0.5
+USAGE_ERROR = 2  # the exit code of conductorctl
 NEEDS_RESTART = 75  # the exit code of install --no-restart
 
 
@@ -133,6 +134,14 @@ class Job:
             self.remote.conductorctl(host, *words, timeout_s=timeout_s)
         except RemoteFailure as e:
             return e.said or str(e)
+        return ""
+
+    def transfer(self, host: Host, reason: str, *words: str) -> str:
+        """Returns the error, or "". An earlier conductorctl takes no reason, and then does nothing."""
+        try:
+            self.remote.conductorctl(host, "transfer", *words, "--reason", reason)
+        except RemoteFailure as e:
+            return self.conductorctl(host, "transfer", *words) if e.code == USAGE_ERROR else e.said or str(e)
         return ""
 
     def copy_files(self, host: Host) -> None:

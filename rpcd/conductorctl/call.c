@@ -179,6 +179,7 @@ static void read_error(struct call *c, const cJSON *error)
     const bool is_ours = strncmp(c->method, "conductor_", 10) == 0 && method_find(c->method) != NULL;
     const char *reason = field_text(field_get(error, "data"), "reason");
     c->reason = reason[0] != '\0' ? reason_from_name(reason) : reason_from_text(REASON_OF_ERROR, text);
+    c->has_invalid_params = code == JSONRPC_INVALID_PARAMS;
     if (code == JSONRPC_METHOD_NOT_FOUND && c->member != NULL && c->reason == REASON_CANNOT_FORWARD)
         fail(c, CALL_UNKNOWN_METHOD, "%s runs an earlier release, which cannot forward commands", rpc);
     else if (code == JSONRPC_METHOD_NOT_FOUND && c->member == NULL && is_ours)
@@ -277,6 +278,10 @@ int call_ask(FILE *err, struct outbound *client, struct call *call, cJSON **ret_
         run_calls(client, call, 1);
     else
         call_all(call, 1);
+    if (call->failure == CALL_REFUSED && call->has_invalid_params && call->plain_params != NULL) {
+        call->params = call->plain_params;
+        call_all(call, 1);
+    }
     if (call->failure == CALL_SUCCEEDED)
         *ret_result = call->result;
     else if (err != NULL)

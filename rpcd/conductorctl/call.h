@@ -29,12 +29,14 @@ struct call {
     const char *member; /* The member to forward the call to, or NULL for the conductor at `rpc`. */
     const char *method; /* If this is NULL, call_all skips the call and preserves its outcome. */
     const char *params;
+    const char *plain_params; /* If `params` are rejected, call_ask tries again with these, unless they are NULL. */
     long timeout_ms;
     /* call_all writes the outcome into the following fields. */
     enum call_failure failure;
     enum reason_code reason;
     bool needs_token;
-    cJSON *result; /* The result after a success, which the caller must delete. */
+    bool has_invalid_params; /* The conductor has rejected the parameters, and so has done nothing. */
+    cJSON *result;           /* The result after a success, which the caller must delete. */
     char problem[CALL_PROBLEM_SIZE];
 };
 
@@ -45,6 +47,9 @@ struct outbound *call_new_client(void);
 /* Makes one call, prints the reason of a failure to `err` unless that is NULL, and returns the exit code. `client` is
  * NULL, or keeps its connection for a series of calls. Those must be reads, because they may be sent twice. */
 int call_ask(FILE *err, struct outbound *client, struct call *call, cJSON **ret_result);
+struct ctl_request;
+/* The same for a command: the call goes where `req` says, and a failure gets that command's hints. */
+int ctl_ask_call(FILE *err, const struct ctl_request *req, struct call *call, cJSON **ret_result);
 /* Returns call->problem without its "refused: " prefix. */
 const char *call_cause(const struct call *call);
 /* Returns whether the call has failed without a decision of the conductor, which may therefore still carry it out. */

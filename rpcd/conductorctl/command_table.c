@@ -192,7 +192,7 @@ const struct command command_table[] = {
          "now, the command says why and exits with 0.",
      .risks = "If the transfer target cannot sequence, the chain stalls until leadership moves again.",
      .examples = "conductorctl transfer\n"
-                 "conductorctl transfer seq-2",
+                 "conductorctl transfer seq-2 --reason 'kernel update'",
      .manual = "everyday.md#transfer-leadership-switchover"},
     {"transfer", "NAME", 1, 1, COMMAND_FOR_LEADER, METHOD_TRANSFER_LEADER_TO, ctl_transfer,
      .summary = "transfer leadership to this voter if it is ready"},
@@ -347,6 +347,11 @@ const struct command command_table[] = {
      .risks = "Restarting `consensus` on the leader stalls the chain until the next election. Restarting `rpcd` or "
               "`relay` disconnects its clients.",
      .examples = "conductorctl restart healthd", .manual = "internals/architecture.md"},
+    {"note-deploy", "TEXT", 1, 1, 0, METHOD_NOTE_DEPLOY, NULL, .task = TASK_MAINTENANCE,
+     .summary = "record a step of a deployment in the history",
+     .description = "Adds a `deploy` line with TEXT and your name to `history`. `deploy` does so when it begins and "
+                    "ends, and other deployment tools can do the same.",
+     .examples = "conductorctl note-deploy 'the upgrade of op-node has begun'", .manual = "history.md"},
     {"override", "true|false", 1, 1, COMMAND_CONFIRMS, METHOD_OVERRIDE_LEADER, NULL, .task = TASK_EMERGENCY,
      .summary = "make this node claim leadership regardless of Raft",
      .description =

@@ -63,7 +63,7 @@ struct ctl_request {
     char leader[CTL_NAME_SIZE];  /* Storage for `node` when it names the leader. */
     char head_number[24], head_hash[72]; /* The block that ctl_resolve_head picks for `adopt-head majority`. */
     const char *version;                 /* The version of conductorctl. */
-    const char *reason;                  /* The halt's --reason, or NULL. */
+    const char *reason;                  /* The value of --reason, or NULL. */
     const char *command;                 /* The command's name, such as "status" or "node stop". */
     const char *method;                  /* The RPC method to call. */
     ctl_run_fn run;                      /* The command's implementation, or NULL for one call of `method`. */

@@ -24,7 +24,7 @@ const struct ctl_option option_table[] = {
      "doctor, drain, undrain, transfer, migrate, add-voter, add-nonvoter, demote, remove, batcher move",
      "another way to give the argument NAME"},
     {"--all", NULL, NULL, false, FIELD(is_all), "pause, unpause, resume, reload", "run the command on all members"},
-    {"--reason", NULL, "TEXT", true, FIELD(reason), "halt", "reason to show in the status and the events"},
+    {"--reason", NULL, "TEXT", true, FIELD(reason), "halt, transfer", "reason to show in the history"},
     {"--withhold", NULL, NULL, false, FIELD(is_withholding), "halt",
      "keep the blocks that are not on L1 from op-batcher, also during a halt"},
     {"--post", NULL, NULL, false, FIELD(is_posting), "halt", "let op-batcher load the withheld blocks"},

@@ -37,11 +37,16 @@ static void ask_consensus(struct rpc_call *call, enum msg_type type, const void 
 }
 
 /* Reports an operator's request and its outcome to the supervisor, which records them in the event history. */
-static void report_request(const struct rpc_call *call, int rc, const char *text)
+static void report_request(const struct rpc_call *call, int rc, const char *text, uint64_t version)
 {
+    const enum method_id id = call->msg.method->id;
     struct msg_note note;
     memset(&note, 0, sizeof note);
     note.rc = rc;
+    note.effect = id == METHOD_ACCEPT_LOSS ? EFFECT_OTHER : EFFECT_MEMBERS;
+    note.number = version;
+    if (id == METHOD_ADOPT_HEAD && rpc_arg_u64(call, 0, &note.number))
+        note.effect = EFFECT_HEAD;
     memcpy(note.who, call->who, sizeof note.who);
     memcpy(note.command, call->command, sizeof note.command);
     snprintf(note.request, sizeof note.request, "%s", call->msg.method->name);
@@ -58,13 +63,13 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     struct msg_member_result result;
     (void)fd;
     if (rc < 0) {
-        report_request(call, rc, err_text(rc));
+        report_request(call, rc, err_text(rc), 0);
         reply_consensus_failure(call, rc);
         return;
     }
     memcpy(&result, body, sizeof result);
     result.text[sizeof result.text - 1] = '\0';
-    report_request(call, result.rc, result.text[0] != '\0' ? result.text : err_text(result.rc));
+    report_request(call, result.rc, result.text[0] != '\0' ? result.text : err_text(result.rc), result.version);
     rpc_reply_outcome(call, result.rc, result.text);
 }
 

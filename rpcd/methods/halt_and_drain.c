@@ -18,9 +18,6 @@
 /* The deadline that rpcd gives to consensus is this much earlier than rpcd's own, so that the more specific error
  * message from consensus arrives in time. */
 #define MARGIN_NS UINT64_C(500000000)
-/* A halt's reason is accepted up to this length, and truncated to fit the log entry. An emergency halt must not fail
- * because of a wordy reason. */
-#define TEXT_MAX_BYTES 16384
 
 /* Writes the line for the audit trail. For other commands the supervisor does so along with an event, but an order gets
  * its event when it is applied. */
@@ -81,7 +78,7 @@ void submit_order(struct rpc_call *call)
         m.withholding = read_withholding(call);
     else
         m.is_forced = rpc_arg_flag(call, m.order.verb == ORDER_VERB_DRAIN ? 1 : 0);
-    char text[TEXT_MAX_BYTES] = "";
+    char text[TEXT_SIZE] = "";
     const enum method_id id = call->msg.method->id;
     if (id == METHOD_STOP_BATCHER || id == METHOD_START_BATCHER)
         strcpy(text, BATCHER_DRAIN_NAME);
@@ -92,10 +89,8 @@ void submit_order(struct rpc_call *call)
         rpc_reply_outcome(call, OC_EUNKNOWN, "no member is called " BATCHER_DRAIN_NAME);
         return;
     }
-    if (m.order.verb == ORDER_VERB_HALT && call->args.count > 0 && !rpc_arg_string(call, 0, text, sizeof text))
+    if (m.order.verb == ORDER_VERB_HALT && !rpc_arg_line(call, 0, text, sizeof text))
         return;
-    for (char *at = text; (at = strchr(at, '\n')) != NULL;)
-        *at = ' ';
     event_copy_text(m.order.text, sizeof m.order.text, text);
     event_copy_text(m.order.by, sizeof m.order.by, call->who);
     int rc = channels_request(call->app->channels, ROLE_CONSENSUS, MSG_ORDER, &m, -1, deadline_ns, on_answer, call);

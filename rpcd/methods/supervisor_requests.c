@@ -34,6 +34,7 @@ static const struct admin_row {
     [METHOD_RESTART_BATCHER] = {ADMIN_BATCHER_RESTART, SWITCH_TIMEOUT_MS, "timeout to restart op-batcher"},
     [METHOD_FLUSH_BATCHER] = {ADMIN_BATCHER_FLUSH, SWITCH_TIMEOUT_MS, "timeout to flush op-batcher"},
     [METHOD_TAKE_BATCHER] = {ADMIN_BATCHER_TAKE, SWITCH_TIMEOUT_MS, "timeout to start op-batcher"},
+    [METHOD_NOTE_DEPLOY] = {ADMIN_NOTE_DEPLOY, SWITCH_TIMEOUT_MS, "timeout to record the note"},
 };
 
 static void on_answer(void *ctx, int rc, const void *body, int *fd)
@@ -50,6 +51,29 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     rpc_reply_outcome(call, result.rc, result.text);
 }
 
+/* Returns false if it has refused the call. */
+static bool read_strings(struct rpc_call *call, struct msg_admin *admin)
+{
+    switch (admin->verb) {
+    case ADMIN_TRANSFER:
+        return rpc_arg_line(call, 0, admin->text, sizeof admin->text);
+    case ADMIN_TRANSFER_TO:
+        return read_member_argument(call, 0, admin->id) && rpc_arg_string(call, 1, admin->addr, sizeof admin->addr) &&
+               rpc_arg_line(call, 2, admin->text, sizeof admin->text);
+    case ADMIN_RESTART_WORKER:
+    case ADMIN_BATCHER_MOVE:
+        return call->args.count == 0 || read_member_argument(call, 0, admin->id);
+    case ADMIN_NOTE_DEPLOY:
+        if (!rpc_arg_line(call, 0, admin->text, sizeof admin->text))
+            return false;
+        if (admin->text[0] == '\0')
+            rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument 0: the note is empty");
+        return admin->text[0] != '\0';
+    default:
+        return true;
+    }
+}
+
 void ask_supervisor(struct rpc_call *call)
 {
     const struct admin_row *row = &rows[call->msg.method->id];
@@ -62,11 +86,7 @@ void ask_supervisor(struct rpc_call *call)
     admin.flag = call->args.count > 0 ? rpc_arg_flag(call, 0) : row->verb == ADMIN_OVERRIDE;
     if (row->verb == ADMIN_MIGRATE)
         (void)rpc_arg_u64(call, 0, &admin.elapsed_ms);
-    const bool names_member =
-        call->msg.method->params[0] == 's' || (row->verb == ADMIN_BATCHER_MOVE && call->args.count > 0);
-    if (names_member && !read_member_argument(call, 0, admin.id))
-        return;
-    if (call->args.count > 1 && !rpc_arg_string(call, 1, admin.addr, sizeof admin.addr))
+    if (!read_strings(call, &admin))
         return;
     uint64_t deadline_ns = clock_mono_ns() + row->timeout_ms * UINT64_C(1000000);
     const int rc =

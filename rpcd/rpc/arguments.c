@@ -1,7 +1,14 @@
 /* Reads the arguments of a call, whose types jsonrpc_check_args has checked. */
 #include "rpcd/rpc/calls.h"
 
+#include "shared/events/event_record.h"
 #include "shared/payload/hex.h"
+
+#include <string.h>
+
+/* A reason is accepted up to this length, and then truncated. An emergency halt must not fail because of a wordy one.
+ */
+#define LINE_MAX_BYTES 16384
 
 bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
 {
@@ -17,6 +24,17 @@ bool rpc_arg_string(struct rpc_call *call, unsigned index, char *buf, size_t siz
         return true;
     rpc_reply_error(call, JSONRPC_INVALID_PARAMS, "invalid argument %u: longer than %zu bytes", index, size - 1);
     return false;
+}
+
+bool rpc_arg_line(struct rpc_call *call, unsigned index, char *buf, size_t size)
+{
+    char text[LINE_MAX_BYTES] = "";
+    if (index < call->args.count && !rpc_arg_string(call, index, text, sizeof text))
+        return false;
+    for (char *at = text; (at = strchr(at, '\n')) != NULL;)
+        *at = ' ';
+    event_copy_text(buf, size, text);
+    return true;
 }
 
 bool rpc_arg_flag(const struct rpc_call *call, unsigned index)

@@ -39,8 +39,8 @@ enum method_kind {
     X(PAUSE, "conductor_pause", "", KIND_OWN, OPERATE, ask_supervisor)                                                 \
     X(RESUME, "conductor_resume", "?b", KIND_OWN, OPERATE, ask_supervisor)                                             \
     X(STOP, "conductor_stop", "", KIND_OWN, OPERATE, ask_supervisor)                                                   \
-    X(TRANSFER_LEADER, "conductor_transferLeader", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
-    X(TRANSFER_LEADER_TO, "conductor_transferLeaderToServer", "ss", KIND_LEADER, OPERATE, ask_supervisor)              \
+    X(TRANSFER_LEADER, "conductor_transferLeader", "?s", KIND_LEADER, OPERATE, ask_supervisor)                         \
+    X(TRANSFER_LEADER_TO, "conductor_transferLeaderToServer", "ss?s", KIND_LEADER, OPERATE, ask_supervisor)            \
     X(HALT, "conductor_halt", "?sb", KIND_LEADER, OPERATE, submit_order)                                               \
     X(END_HALT, "conductor_endHalt", "?b", KIND_LEADER, OPERATE, submit_order)                                         \
     X(DRAIN, "conductor_drain", "s?b", KIND_LEADER, OPERATE, submit_order)                                             \
@@ -53,6 +53,7 @@ enum method_kind {
     X(STOP_NODE, "conductor_stopNode", "", KIND_OWN, OPERATE, ask_supervisor)                                          \
     X(RESTART_NODE, "conductor_restartNode", "", KIND_OWN, OPERATE, ask_supervisor)                                    \
     X(RESTART_WORKER, "conductor_restartWorker", "s", KIND_OWN, OPERATE, ask_supervisor)                               \
+    X(NOTE_DEPLOY, "conductor_noteDeploy", "s", KIND_OWN, OPERATE, ask_supervisor)                                     \
     X(MOVE_BATCHER, "conductor_moveBatcher", "?s", KIND_LEADER, OPERATE, ask_supervisor)                               \
     X(RESTART_BATCHER, "conductor_restartBatcher", "", KIND_LEADER, OPERATE, ask_supervisor)                           \
     X(FLUSH_BATCHER, "conductor_flushBatcher", "", KIND_LEADER, OPERATE, ask_supervisor)                               \

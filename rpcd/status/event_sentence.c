@@ -2,6 +2,7 @@
 
 #include "rpcd/status_reader/phrase.h"
 #include "shared/base/err.h"
+#include "shared/proto/batcher_report.h"
 #include "shared/proto/health_text.h"
 #include "shared/proto/ready_reason.h"
 
@@ -153,6 +154,9 @@ static void describe_order(const struct event_record *r, char *ret, size_t size)
         snprintf(ret, size, "the chain is halted%s%s", COLON(r->text));
     else if (strcmp(r->subject, "resume") == 0)
         snprintf(ret, size, "the halt was ended%s%s", AFTER(" by ", by));
+    else if (strcmp(r->text, BATCHER_DRAIN_NAME) == 0)
+        snprintf(ret, size, "op-batcher was %s%s%s", strcmp(r->subject, "drain") == 0 ? "stopped" : "started again",
+                 AFTER(" by ", by));
     else if (strcmp(r->subject, "drain") == 0 || strcmp(r->subject, "undrain") == 0)
         snprintf(ret, size, "%s was %sed%s%s", r->text, r->subject, AFTER(" by ", by));
     else if (strcmp(r->subject, "take_over") == 0)
@@ -204,6 +208,16 @@ static void describe_hole(const struct event_record *r, char *ret, size_t size)
     phrase_add(ret, size, " by gossip");
     if (r->kind == RECORDED_HOLE)
         phrase_add(ret, size, ", so nodes without a conductor need an execution peer or L1 to continue");
+}
+
+static void describe_milestone(const struct event_record *r, char *ret, size_t size)
+{
+    char by[WHO_SIZE];
+    event_get_by(r, by);
+    if (strcmp(r->subject, MILESTONE_TRANSFER) == 0)
+        snprintf(ret, size, "transferring leadership for %s%s%s", by, COLON(r->text));
+    else
+        snprintf(ret, size, "%s%s%s", r->text, AFTER(", by ", by));
 }
 
 void event_sentence_make(const struct event_record *r, char *ret, size_t size)
@@ -296,7 +310,7 @@ void event_sentence_make(const struct event_record *r, char *ret, size_t size)
                  r->text);
         return;
     case RECORDED_MILESTONE:
-        snprintf(ret, size, "%s: %s", r->subject, r->text);
+        describe_milestone(r, ret, size);
         return;
     case RECORDED_CONTACT:
         snprintf(ret, size, "%s is %s", r->subject, r->code != 0 ? "reachable again" : "unreachable");

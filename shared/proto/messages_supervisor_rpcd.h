@@ -24,7 +24,8 @@ enum admin_verb {
     ADMIN_BATCHER_MOVE, /* Moves op-batcher to the member in msg_admin.id, or to the best other one if that is "". */
     ADMIN_BATCHER_RESTART,
     ADMIN_BATCHER_FLUSH,
-    ADMIN_BATCHER_TAKE /* Runs op-batcher on this member, which has no leader. */
+    ADMIN_BATCHER_TAKE, /* Runs op-batcher on this member, which has no leader. */
+    ADMIN_NOTE_DEPLOY   /* Only records msg_admin.text in the history. */
 };
 
 struct msg_admin {
@@ -33,6 +34,7 @@ struct msg_admin {
     uint64_t elapsed_ms; /* For ADMIN_MIGRATE, how long ago the caller began this migration. */
     char id[SERVER_ID_SIZE];
     char addr[SERVER_ADDR_SIZE];
+    char text[TEXT_SIZE]; /* The reason for a transfer, or a note. */
     char who[WHO_SIZE];
     char command[COMMAND_SIZE];
 };
@@ -42,10 +44,13 @@ struct msg_ask_settings {
     char who[WHO_SIZE];
 };
 
+enum note_effect { EFFECT_OTHER, EFFECT_MEMBERS, EFFECT_HEAD };
+
 /* An operator's request to consensus and its result, which the supervisor records as an event. */
 struct msg_note {
     int32_t rc;
-    uint32_t reserved;
+    uint32_t effect;              /* An enum note_effect: what the request was to change. */
+    uint64_t number;              /* The resulting version of the membership, or the number of the chosen head. */
     char request[SERVER_ID_SIZE]; /* The JSON-RPC method. */
     char params[TEXT_SIZE];       /* The parameters as JSON, possibly truncated. */
     char text[TEXT_SIZE];         /* The error message, if the request failed. */

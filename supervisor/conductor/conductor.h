@@ -62,6 +62,10 @@ void conductor_free(struct conductor *c); /* `c` may be NULL. */
  */
 void conductor_inherit_recover_mode(struct conductor *c);
 
+/* Shows a new conductor a record of an earlier run's history, so that it records nothing twice. Call this for each
+ * record, oldest first. */
+void conductor_inherit_record(struct conductor *c, const struct event_record *r);
+
 /* Handles a message from a running worker. The caller retains ownership of msg->fd. Returns 0, or OC_EPROTO for a
  * message type that the conductor does not handle, in which case the caller closes that worker's channel. */
 int conductor_on_message(struct conductor *c, uint64_t now_ns, struct chan_msg *msg);

@@ -28,6 +28,8 @@
 #include "supervisor/conductor/record_events.h"
 #include "supervisor/conductor/record_holes.h"
 #include "supervisor/conductor/record_incidents.h"
+#include "supervisor/conductor/record_milestones.h"
+#include "supervisor/conductor/record_requests.h"
 #include "supervisor/conductor/sequencer/sequencer.h"
 
 #define PENDING_RESUMES_MAX 8
@@ -90,6 +92,8 @@ struct conductor {
     struct page_supervisor status; /* The working copy of the supervisor's page, which also holds its counters. */
     struct published published;
     struct event_history events;
+    struct milestones milestones;
+    struct requests requests;
     struct holes holes;
     struct incidents incidents;
     struct health_log health_log;

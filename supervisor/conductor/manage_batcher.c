@@ -8,18 +8,36 @@
 #include <stdio.h>
 #include <string.h>
 
-static void note_assignment(struct conductor *c, uint64_t run_before, bool is_own_decision)
+static void record_move(struct conductor *c, const char *from, const char *by)
 {
     const struct batcher_assignment *a = &c->batcher.assignment.known;
-    if (a->run == run_before)
+    const char *why = batcher_reason_text(a->reason);
+    struct event_record r;
+    if (strcmp(from, a->holder) == 0)
+        return;
+    if (from[0] == '\0')
+        r = milestone_make(MILESTONE_BATCHER, by, "op-batcher was assigned to %s: %s", a->holder, why);
+    else if (a->holder[0] == '\0')
+        r = milestone_make(MILESTONE_BATCHER, by, "op-batcher was taken from %s: %s", from, why);
+    else
+        r = milestone_make(MILESTONE_BATCHER, by, "op-batcher moved from %s to %s: %s", from, a->holder, why);
+    milestones_put(c, &r);
+}
+
+/* `by` is NULL if another member has decided, and otherwise names the operator, if there was one. */
+static void note_assignment(struct conductor *c, const struct batcher_assignment *before, const char *by)
+{
+    const struct batcher_assignment *a = &c->batcher.assignment.known;
+    if (a->run == before->run)
         return;
     const char *why = batcher_reason_text(a->reason);
     if (a->holder[0] != '\0')
         LOG_ALWAYS(LOG_INFO, "op-batcher is assigned", LOG_S("holder", a->holder), LOG_S("reason", why));
     else
         LOG_ALWAYS(LOG_INFO, "op-batcher has no holder", LOG_S("reason", why));
-    if (!is_own_decision)
+    if (by == NULL)
         return;
+    record_move(c, before->holder, by);
     char subject[SERVER_ID_SIZE] = "run no op-batcher";
     if (a->holder[0] != '\0')
         snprintf(subject, sizeof subject, "run op-batcher on %.100s", a->holder);
@@ -79,13 +97,13 @@ void batcher_on_time(struct conductor *c)
     if (safe_number > b->safe_number && b->safe_number != 0)
         b->posted_s = f->wall_ms / 1000;
     b->safe_number = max_u64(b->safe_number, safe_number);
-    uint64_t run = b->assignment.known.run;
+    struct batcher_assignment before = b->assignment.known;
     assignment_observe(&b->assignment, f);
-    note_assignment(c, run, false);
+    note_assignment(c, &before, NULL);
     unmanaged_observe(&b->unmanaged, f, b->assignment.known.holder[0] != '\0');
-    run = b->assignment.known.run;
+    before = b->assignment.known;
     assignment_review(&b->assignment, f, (enum unmanaged_state)b->unmanaged.report.state);
-    note_assignment(c, run, true);
+    note_assignment(c, &before, "");
     flush_forced_cluster(c);
     run_holder(c);
     send_duties(c);
@@ -111,9 +129,9 @@ void batcher_on_message(struct conductor *c, const struct chan_msg *msg)
 
 int batcher_on_request(struct conductor *c, const struct msg_admin *request, char ret_text[TEXT_SIZE])
 {
-    const uint64_t run = c->batcher.assignment.known.run;
+    const struct batcher_assignment before = c->batcher.assignment.known;
     const int rc = assignment_on_request(&c->batcher.assignment, &c->facts, request, ret_text);
-    note_assignment(c, run, true);
+    note_assignment(c, &before, request->who);
     return rc;
 }
 

@@ -19,10 +19,9 @@
 static void reply(struct conductor *c, uint64_t request_id, int rc, const char *text)
 {
     struct msg_admin_result res = {.rc = rc};
-    if (rc != 0) {
+    if (rc != 0)
         snprintf(res.text, sizeof res.text, "%s", *text != '\0' ? text : err_text(rc));
-        events_note_refusal(c, rc, res.text);
-    }
+    requests_note_answer(c, request_id, rc, res.text);
     (void)conductor_reassess(c);
     conductor_publish_page(c);
     (void)conductor_send(c, ROLE_RPCD, MSG_ADMIN_RESULT, request_id, &res, -1);
@@ -379,6 +378,8 @@ static int handle_request(struct conductor *c, const struct msg_admin *a, uint64
     case ADMIN_BATCHER_FLUSH:
     case ADMIN_BATCHER_TAKE:
         return batcher_on_request(c, a, ret_text);
+    case ADMIN_NOTE_DEPLOY:
+        return 0;
     default:
         snprintf(ret_text, TEXT_SIZE, "unknown request");
         return -EINVAL;
@@ -391,7 +392,8 @@ void operator_on_message(struct conductor *c, const struct chan_msg *msg)
     char text[TEXT_SIZE] = "";
     a.id[SERVER_ID_SIZE - 1] = '\0';
     a.addr[SERVER_ADDR_SIZE - 1] = '\0';
-    events_note_request(c, &a);
+    a.text[TEXT_SIZE - 1] = a.who[WHO_SIZE - 1] = a.command[COMMAND_SIZE - 1] = '\0';
+    requests_note_admin(c, &a, msg->request_id);
     int rc = handle_request(c, &a, msg->request_id, text);
     if (rc != ANSWER_LATER)
         reply(c, msg->request_id, rc, text);

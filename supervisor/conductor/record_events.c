@@ -205,28 +205,6 @@ void events_note_repair(struct conductor *c, const struct msg_repair *m)
     events_put(c, &r);
 }
 
-void events_note_order(struct conductor *c, const struct msg_order_applied *m)
-{
-    static const char *const names[ORDER_VERB_COUNT] = {[ORDER_VERB_HALT] = "halt",
-                                                        [ORDER_VERB_HALT_BY_PAUSING] = "pause",
-                                                        [ORDER_VERB_END_HALT] = "resume",
-                                                        [ORDER_VERB_DRAIN] = "drain",
-                                                        [ORDER_VERB_UNDRAIN] = "undrain",
-                                                        [ORDER_VERB_TAKE_OVER] = "take_over",
-                                                        [ORDER_VERB_HAND_BACK] = "hand_back",
-                                                        [ORDER_VERB_IN_CHARGE] = "in_charge",
-                                                        [ORDER_VERB_GO_IN_CHARGE] = "go_in_charge"};
-    struct order_command order = m->order;
-    if (order.verb >= ORDER_VERB_COUNT || names[order.verb] == NULL)
-        return;
-    order.by[sizeof order.by - 1] = order.text[sizeof order.text - 1] = '\0';
-    struct event_record r = event_record_make(RECORDED_ORDER, names[order.verb], order.text);
-    event_copy_text(r.detail, sizeof r.detail, order.by);
-    r.head = m->head;
-    r.count = m->index;
-    events_put(c, &r);
-}
-
 void events_record_changes(struct conductor *c)
 {
     record_leadership(c);
@@ -238,6 +216,7 @@ void events_record_changes(struct conductor *c)
     record_node(c);
     incidents_record(c);
     record_holes(c);
+    milestones_record_changes(c);
 }
 
 /* ---- decisions ---- */
@@ -388,71 +367,4 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
     if (m->evidence.kind != EVIDENCE_NONE)
         add_evidence(&r, m);
     events_put(c, &r);
-}
-
-/* ---- operators' requests ---- */
-
-static void note_operator(struct conductor *c, struct event_record *r, const char *params, const char who[WHO_SIZE],
-                          const char command[COMMAND_SIZE])
-{
-    event_set_by(r, who);
-    event_set_command(r, command);
-    const struct log_attr by = LOG_S("by", r->request.by), typed = LOG_S("command", r->request.command);
-    events_put(c, r);
-    if (r->code == 0)
-        LOG_ALWAYS(LOG_INFO, "Operator request", LOG_S("request", r->subject), LOG_S("params", params), by, typed);
-    else
-        LOG_ALWAYS(LOG_WARN, "Operator request refused", LOG_S("request", r->subject), LOG_S("params", params),
-                   LOG_S("reason", r->text), by, typed);
-}
-
-void events_note_request(struct conductor *c, const struct msg_admin *a)
-{
-    static const char *const names[] = {
-        [ADMIN_PAUSE] = "pause",
-        [ADMIN_RESUME] = "resume",
-        [ADMIN_STOP] = "stop",
-        [ADMIN_OVERRIDE] = EVENT_OVERRIDE,
-        [ADMIN_TRANSFER] = "transfer leadership",
-        [ADMIN_TRANSFER_TO] = "transfer leadership",
-        [ADMIN_NODE_START] = "start op-node",
-        [ADMIN_NODE_STOP] = "stop op-node",
-        [ADMIN_NODE_RESTART] = "restart op-node",
-        [ADMIN_RESTART_WORKER] = "restart worker",
-        [ADMIN_MIGRATE] = "migrate",
-        [ADMIN_ABORT_MIGRATION] = "abort migration",
-        [ADMIN_BATCHER_MOVE] = "move op-batcher",
-        [ADMIN_BATCHER_RESTART] = "restart op-batcher",
-        [ADMIN_BATCHER_FLUSH] = "flush op-batcher",
-        [ADMIN_BATCHER_TAKE] = "run op-batcher here",
-    };
-    bool known = a->verb < sizeof names / sizeof names[0] && names[a->verb] != NULL;
-    const char *params = a->id;
-    if (a->verb == ADMIN_OVERRIDE)
-        params = a->flag != 0 ? "on" : "off";
-    else if (a->verb == ADMIN_RESUME && a->flag != 0)
-        params = "force";
-    struct event_record r = event_record_make(RECORDED_OPERATOR, known ? names[a->verb] : "unknown request", params);
-
-    note_operator(c, &r, params, a->who, a->command);
-}
-
-void events_note_refusal(struct conductor *c, int rc, const char *text)
-{
-    struct event_record r = event_record_make(RECORDED_OPERATOR, "", text);
-    r.code = rc;
-    events_put(c, &r);
-    LOG_ALWAYS(LOG_WARN, "Operator request refused", LOG_S("reason", text));
-}
-
-void events_note_admin(struct conductor *c, const struct msg_note *m)
-{
-    struct msg_note note = *m;
-    note.request[sizeof note.request - 1] = '\0';
-    note.params[sizeof note.params - 1] = '\0';
-    note.text[sizeof note.text - 1] = '\0';
-    struct event_record r = event_record_make(RECORDED_OPERATOR, note.request, note.rc == 0 ? note.params : note.text);
-    event_copy_text(r.detail, sizeof r.detail, note.params);
-    r.code = note.rc;
-    note_operator(c, &r, note.params, note.who, note.command);
 }

@@ -35,13 +35,7 @@ void events_note_sequencer(struct conductor *c, enum event_kind kind, const stru
 void events_note_transfer(struct conductor *c, const struct outcome *o);
 /* Records whether another node began to sequence in time after a stopping conductor transferred leadership. */
 void events_note_successor(struct conductor *c, const struct outcome *o);
-void events_note_order(struct conductor *c, const struct msg_order_applied *m);
 void events_note_repair(struct conductor *c, const struct msg_repair *m);
 void events_note_head(struct conductor *c, const struct msg_head_event *m);
-/* Records an operator's request to the supervisor. If the request fails, events_note_refusal() records the error. */
-void events_note_request(struct conductor *c, const struct msg_admin *a);
-void events_note_refusal(struct conductor *c, int rc, const char *text);
-/* Records an operator's request to consensus, with its result. */
-void events_note_admin(struct conductor *c, const struct msg_note *m);
 
 #endif

@@ -109,6 +109,15 @@ def schedule_fork(m):
         path.write_bytes(contents)
 
 
+def read_history(m):
+    """The members have recorded the runs so far, and the transfers of schedule_fork."""
+    events = [e for name in NAMES for e in json.loads(m.shell(name, "conductorctl call conductor_history"))["events"]]
+    said = {(e["subject"], e["why"], e["by"].partition("@")[0]) for e in events if e["kind"] == "milestone" and e["by"]}
+    assert {("deploy", f"deploy {what}", "deploy.bob") for what in ("has begun", "has succeeded", "was interrupted")} \
+        | {("deploy", "deploy has failed", "deploy.ann")} <= said, said
+    assert any(kind == "transfer" and "as its canary" in why and by == "deploy.bob" for kind, why, by in said), said
+
+
 def repair_outage(m):
     for name in NAMES:
         m.shell(name, "systemctl stop op-conductor")
@@ -179,8 +188,8 @@ def test_the_life_of_three_hosts(bin_dir, tmp_path):
     with Machines(tmp_path, bin_dir, NAMES) as m:
         write_list(m, int(time.time()))
         write_chain(m)
-        for step in (set_up, two_operators, schedule_fork, repair_outage, lose_keys, refuse_an_open_port,
-                     refuse_a_second_cluster, uninstall_beside_a_dead_voter, retire_old_units):
+        for step in (set_up, two_operators, schedule_fork, read_history, repair_outage, lose_keys,
+                     refuse_an_open_port, refuse_a_second_cluster, uninstall_beside_a_dead_voter, retire_old_units):
             step(m)
 
 

@@ -148,7 +148,8 @@ def operate(d, c, lead, follower):
     d.call(lead, "conductor_startBatcher")
     d.call(lead, "conductor_undrain", follower.name)
     for name in ("conductor_pause", "conductor_resume", "conductor_overrideLeader", "conductor_reload",
-                 "conductor_restartWorker", "conductor_stopNode", "conductor_startNode", "conductor_restartNode"):
+                 "conductor_noteDeploy", "conductor_restartWorker", "conductor_stopNode", "conductor_startNode",
+                 "conductor_restartNode"):
         d.call(follower, name, *d.example(name, follower))
     lead = c.wait_sequencer()
     follower = next(n for n in c.nodes if n is not lead)

@@ -3,22 +3,21 @@ from __future__ import annotations
 
 from deploying import canary
 from deploying.hosts import Host
-from deploying.job import SETTLE_S, Job
+from deploying.job import SETTLE_S, USAGE_ERROR, Job
 from deploying.output import last_line, say
 from deploying.ssh import RemoteFailure
 from deploying.syntax import Failure
 
 GOSSIP_BLOCKS = 10  # Enough to replace a leader that publishes nothing, and to assess its successor.
-USAGE_ERROR = 2  # the exit code of conductorctl
 
 
-def move_leadership(job: Job, name: str) -> str:
+def move_leadership(job: Job, name: str, reason: str) -> str:
     """Returns the error, or "". A failed transfer costs blocks, so this waits for the target and then tries once."""
     job.wait_for(lambda: "" if canary.can_get_leadership(name, job.hosts) else "it is not ready")
     # Ask the leader itself if ssh reaches it. A host whose JWT secret has just changed cannot forward the call.
     leader = canary.find_leader(job.hosts)
     asked = min(job.hosts, key=lambda host: (bool(host.ssh_error), host.name != leader, host.name != name))
-    error = job.conductorctl(asked, "transfer", name)
+    error = job.transfer(asked, reason, name)
     # The call also fails if it meets a failover, which may have the same target.
     return job.wait_for(lambda: "" if canary.find_leader(job.hosts) == name else last_line(error), is_brief=True)
 
@@ -36,7 +35,7 @@ def observe_gossip(job: Job) -> None:
     wait()
     if host := canary.find_untried_host(job.hosts):
         say(f"{host.name}: gets leadership, because the leader has the new settings and publishes nothing")
-        move_leadership(job, host.name)
+        move_leadership(job, host.name, "deploy has found that the leader publishes nothing")
         wait()
 
 
@@ -63,11 +62,11 @@ def test_canary(job: Job, host: Host, left: list[Host]) -> bool:
         say(f"{host.name}: is not tested as the canary, because {obstacle}")
         return False
     say(f"{host.name}: is the canary, and leads until another member receives its blocks by gossip")
-    problem = move_leadership(job, host.name) or await_gossip(job, host)
+    problem = move_leadership(job, host.name, f"deploy tests {host.name} as its canary") or await_gossip(job, host)
     if problem or former not in unchanged:
         job.survey()
         fallback = canary.choose_fallback(host, former, unchanged, job.hosts) if problem else former
-        error = move_leadership(job, fallback)
+        error = move_leadership(job, fallback, f"deploy's canary {host.name} has {'failed' if problem else 'passed'}")
         say(f"{fallback}: did not get leadership back: {error}" if error else f"{fallback}: leads")
     if problem:
         # A host that may not lead, such as a standby, can have got the change before the canary.

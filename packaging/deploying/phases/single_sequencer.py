@@ -82,7 +82,8 @@ def let_old_host_lead(job: Job) -> None:
 def give_leadership(job: Job, host: Host) -> None:
     # An unpaused conductor passes leadership on, because its op-node does not use it.
     error = "" if host.status.is_paused else job.conductorctl(host, "pause")
-    error = error or ("" if host.leads else job.conductorctl(host, "--yes", "transfer", host.name, "--force"))
+    reason = "deploy lets the host of the single sequencer lead until the switch"
+    error = error or ("" if host.leads else job.transfer(host, reason, host.name, "--force", "--yes"))
     if problem := job.wait_for(lambda: "" if host.leads else last_line(error) or "it has not been elected", True):
         raise Failure(f"{host.name} must lead until the switch, or op-batcher finds no sequencer: {problem}")
 

@@ -23,7 +23,7 @@ def hand_over(job: Job, host: Host) -> str:
             return rules.obstacle_to_restart(host, job.hosts, job.had_leader)
         return "no other member has built blocks as the leader. Their new settings may be wrong"
 
-    return job.conductorctl(host, "transfer", *target) or job.wait_for(find_obstacle)
+    return job.transfer(host, f"deploy is about to restart {host.name}", *target) or job.wait_for(find_obstacle)
 
 
 def find_obstacle(job: Job, host: Host) -> str:

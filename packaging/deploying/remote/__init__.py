@@ -22,6 +22,7 @@ SCRIPTS = ("common", "lock", "survey", "upload", "install", "host", "keys", "old
 BUNDLE = "/var/lib/op-conductor-deploy/release.tar.gz"
 LOCKED_OUT = 73
 INSTALL_TIMEOUT_S = 1800  # and the waits
+NOTE_TIMEOUT_S = 10
 SLOWEST_BYTES_PER_S = 50_000
 # What an installer without --brief advises an operator who runs it by hand. deploy takes these steps itself.
 OLD_ADVICE = re.compile(r"^install: (configuration: |a new cluster starts paused|\S+ runs, and waits ).*\n?", re.M)
@@ -38,7 +39,7 @@ def on_each(hosts: Iterable[Host], act: Callable[[Host], Result]) -> list[Result
 class Remote:
     def __init__(self, connections: Connections, release: Release, operator: Operator) -> None:
         self.connections, self.release, self.operator = connections, release, operator
-        self.library = "\n".join([release.reader, *(
+        self.library = "\n".join([f"CALLER={shlex.quote(f'deploy.{operator.who}')}", release.reader, *(
             pathlib.Path(__file__).with_name(f"{name}.sh").read_text(encoding="ascii") for name in SCRIPTS)])
         self.run = (secrets.token_hex(8), f"the run of {operator}")  # how the hosts' locks name this run
         self.numbers = itertools.count()
@@ -123,6 +124,12 @@ class Remote:
     def conductorctl(self, host: Host, *words: str, timeout_s: float = CALL_TIMEOUT_S) -> str:
         return self.change(host, "conductorctl", *words, timeout_s=timeout_s,
                            activity=f"running conductorctl {' '.join(words)}")
+
+    def note(self, host: Host, text: str) -> None:
+        """Adds a line to the history. That needs no lock, and is tried even after an interrupt."""
+        call = self.make_call("conductorctl", "note-deploy", text)
+        call.may_repeat, call.is_clean_up, call.timeout_s = False, True, NOTE_TIMEOUT_S
+        self.connections.run(host, call)
 
     def upload(self, host: Host, path: str, file: File) -> None:
         call = self.make_call("upload", path, file.user, file.digest, "yes" if file.is_program else "no")

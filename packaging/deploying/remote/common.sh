@@ -18,5 +18,6 @@ SAVED=/run/op-conductor-deploy
 
 say() { printf '%s\n' "$*" || true; }
 setting() { read_entry $ENV_FILE "$1"; }
-conductorctl() { /usr/bin/conductorctl "$@"; }
+# conductorctl of every release gives SUDO_USER as the name of its caller.
+conductorctl() { SUDO_USER=${CALLER:-deploy} /usr/bin/conductorctl "$@"; }
 has_entries() { [ -n "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit 2> /dev/null)" ]; }

@@ -55,10 +55,37 @@ static void wait_for_new_leader(const struct ctl_request *req)
     }
 }
 
-static int request_transfer(const struct ctl_request *req, const char *params)
+/* `target` is NULL to let the leader choose. */
+static char *make_params(const struct member_status *target, const char *reason)
+{
+    cJSON *params =
+        target != NULL ? cJSON_CreateStringArray((const char *[]){target->id, target->addr}, 2) : cJSON_CreateArray();
+    if (reason != NULL)
+        (void)cJSON_AddItemToArray(params, cJSON_CreateString(reason));
+    return cluster_print_params(params);
+}
+
+/* The Go op-conductor and earlier releases reject a reason, which must never stand in the way of a transfer. */
+static int ask_leader(const struct ctl_request *req, const struct member_status *target, cJSON **ret_result)
+{
+    const bool has_reason = req->reason != NULL && req->reason[0] != '\0';
+    char *plain = make_params(target, NULL), *full = make_params(target, has_reason ? req->reason : NULL);
+    struct call call = {.method = req->method,
+                        .params = full,
+                        .plain_params = has_reason ? plain : NULL,
+                        .timeout_ms = CALL_TIMEOUT_LONG_MS};
+    const int code = ctl_ask_call(stderr, req, &call, ret_result);
+    if (code == CTL_OK && call.params == plain)
+        fprintf(stderr, "conductorctl: the leader did not accept the reason, so the history lacks it\n");
+    free(plain);
+    free(full);
+    return code;
+}
+
+static int request_transfer(const struct ctl_request *req, const struct member_status *target)
 {
     cJSON *result = NULL;
-    const int code = ctl_ask(stderr, req, req->method, params, &result);
+    const int code = ask_leader(req, target, &result);
     if (code == CTL_OK) {
         wait_for_new_leader(req);
         ctl_print(req, result);
@@ -125,7 +152,7 @@ static int transfer_to_best(const struct ctl_request *req)
     cJSON *result = NULL;
     int code = check_targets(req, old);
     if (code == CTL_OK)
-        code = ctl_ask(stderr, req, req->method, "[]", &result);
+        code = ask_leader(req, NULL, &result);
     if (code != CTL_OK)
         return code;
     wait_for_new_leader(req);
@@ -194,9 +221,7 @@ int ctl_transfer(const struct ctl_request *req)
     } else if (req->is_if_healthy && !is_advisable(req, name, why)) {
         code = do_nothing(req, why);
     } else if (check_state(req) == CTL_OK) {
-        char *params = cluster_make_params(name, member->addr, false);
-        code = request_transfer(req, params);
-        free(params);
+        code = request_transfer(req, member);
     }
     ctl_status_free(members);
     return code;
