@@ -41,12 +41,6 @@ bool execution_schedule_is_told(const struct execution_schedule *s)
 
 enum verdict { UNCHECKED, AGREES, DIFFERS };
 
-/* op-geth lists these forks, and has --override flags for them, but its support ended before it had their rules. */
-static bool is_beyond_op_geth(const char *name)
-{
-    return strcmp(name, "karst") == 0 || strcmp(name, "lagoon") == 0;
-}
-
 static bool shares_its_time(const struct rollup_rules *rules, const struct hard_fork *fork)
 {
     FOR_EACH_FORK (other, rules->forks)
@@ -80,7 +74,7 @@ static enum verdict judge_by_list(const struct execution_schedule *s, const stru
     if (forks_find_time(s->list, fork->name) != fork->time_s)
         return DIFFERS;
     /* A client that does not name itself may be op-geth, whose list proves nothing about a fork after Jovian. */
-    return fork_is_known(fork->name) && !is_beyond_op_geth(fork->name) ? AGREES : UNCHECKED;
+    return fork_find_kind(fork->name) == FORK_OF_BOTH ? AGREES : UNCHECKED;
 }
 
 /* Returns whether the execution client applies a fork of op-node at the same time. */
@@ -121,7 +115,7 @@ static void note_difference(struct execution_forks *result, const struct hard_fo
 static void check_forks_beyond_op_geth(const struct rollup_rules *rules, struct execution_forks *result)
 {
     FOR_EACH_FORK (fork, rules->forks)
-        if (is_beyond_op_geth(fork->name))
+        if (fork_find_kind(fork->name) == FORK_OF_NOT_GETH)
             note_difference(result, fork, FORK_NEVER);
 }
 

@@ -23,9 +23,7 @@ static void name_fork(const char *prefix, const char *key, size_t key_len, struc
         fork->name[at++] = (char)tolower((unsigned char)key[i]);
     }
     fork_sanitize_name(fork);
-    /* op-geth and older op-nodes still use this fork's former name. */
-    if (strcmp(fork->name, "interop") == 0)
-        *fork = (struct hard_fork){.name = "lagoon"};
+    fork_resolve_alias(fork);
 }
 
 void rollup_config_read_forks(const cJSON *object, const char *name_prefix, const char *key_suffix,

@@ -11,14 +11,12 @@ import json
 import re
 from typing import Any, Dict
 
+from deploying.known_forks import ALIASES, KNOWN, ONLY_OF_NODE
 from deploying.syntax import Failure
 
 Schedule = Dict[str, int]  # activation times, by the names of the rollup config
 Object = Dict[str, Any]
 ROLLUP, GENESIS = "rollup config", "L2 genesis"
-KNOWN = "regolith canyon ecotone fjord granite holocene isthmus jovian karst lagoon".split()
-ONLY_OF_NODE = ("delta", "pectra_blob_schedule")
-ALIASES = {"interop": "lagoon", "pectrablobschedule": "pectra_blob_schedule"}
 MAX_NUMBER = (1 << 64) - 1
 # A string or a brace. A cut file begins or ends anywhere, so a quote may be left over.
 TOKEN = re.compile(rb'"[^"]*"|[{}]')

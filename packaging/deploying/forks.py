@@ -9,15 +9,14 @@ import re
 import time
 from typing import Mapping
 
-from deploying.chain_files import GENESIS, KNOWN, ONLY_OF_NODE, ROLLUP, Config, Schedule, name_of
+from deploying.chain_files import GENESIS, ROLLUP, Config, Schedule, name_of
+from deploying.known_forks import KNOWN, ONLY_OF_NODE
 
 MIN_NOTICE_S = 120
 MAX_NOTICE_S = 10 * 365 * 86400
 EARLIEST_S = 1_000_000_000  # A smaller number is an offset, a block number or a date, but no Unix time of any chain.
 # The execution client activates these together with the OP Stack fork that brings them.
 OF_L1 = re.compile(r"shanghai|cancun|prague|osaka|amsterdam|verkle|bpo\d+")
-# op-geth takes a time for these forks, and keeps the old rules. Every later fork needs them.
-ONLY_LISTED_BY_GETH = ("karst", "lagoon")
 # The name of the program, or a flag that op-reth lacks.
 OF_GETH = re.compile(r"^\S*geth[^/\s]*(?!\S)|\s--?(syncmode|gcmode|state\.scheme)\b")
 # fork_words in remote/survey.sh keeps of a host's commands what these patterns need.

@@ -110,23 +110,37 @@ bool forks_may_omit(const struct hard_fork list[ROLLUP_FORKS_MAX], uint64_t time
     return list[ROLLUP_FORKS_MAX - 1].name[0] != '\0';
 }
 
-/* Before you add a fork, check its payload layout, L1 attributes transaction and Engine API versions against
- * shared/payload and healthd/commands. docs/upgrading.md must have the same list. */
-static const char *const KNOWN_FORKS[] = {
-    "regolith", "canyon", "delta", "ecotone", "fjord",  "granite", "holocene", "pectra_blob_schedule",
-    "isthmus",  "jovian", "karst", "lagoon",  "interop"};
+enum fork_kind fork_find_kind(const char *name)
+{
+#define FORK(known, kind)                                                                                              \
+    if (strcmp(name, known) == 0)                                                                                      \
+        return FORK_OF_##kind;
+#define FORK_ALIAS(alias, known)
+#include "shared/proto/hard_forks.def"
+#undef FORK
+#undef FORK_ALIAS
+    return FORK_OF_LATER_RELEASE;
+}
+
+void fork_resolve_alias(struct hard_fork *fork)
+{
+#define FORK(known, kind)
+#define FORK_ALIAS(alias, known)                                                                                       \
+    if (strcmp(fork->name, alias) == 0)                                                                                \
+        *fork = (struct hard_fork){known, fork->time_s};
+#include "shared/proto/hard_forks.def"
+#undef FORK
+#undef FORK_ALIAS
+}
 
 bool fork_is_known(const char *name)
 {
-    for (size_t i = 0; i < sizeof KNOWN_FORKS / sizeof *KNOWN_FORKS; i++)
-        if (strcmp(name, KNOWN_FORKS[i]) == 0)
-            return true;
-    return false;
+    return fork_find_kind(name) != FORK_OF_LATER_RELEASE;
 }
 
 bool fork_concerns_execution(const char *name)
 {
-    return strcmp(name, "delta") != 0 && strcmp(name, "pectra_blob_schedule") != 0;
+    return fork_find_kind(name) != FORK_OF_NODE;
 }
 
 bool forks_concern_execution_at(const struct hard_fork list[ROLLUP_FORKS_MAX], uint64_t time_s)

@@ -98,5 +98,10 @@ bool forks_concern_execution_at(const struct hard_fork list[ROLLUP_FORKS_MAX], u
 bool fork_concerns_execution(const char *name);
 /* Terminates the name, and replaces any character that a terminal or a page might interpret. */
 void fork_sanitize_name(struct hard_fork *fork);
+/* The kinds of hard_forks.def. */
+enum fork_kind { FORK_OF_LATER_RELEASE, FORK_OF_BOTH, FORK_OF_NODE, FORK_OF_NOT_GETH };
+enum fork_kind fork_find_kind(const char *name);
+/* Replaces a fork's former or abbreviated name with its usual one. */
+void fork_resolve_alias(struct hard_fork *fork);
 
 #endif

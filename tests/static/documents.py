@@ -151,9 +151,9 @@ def check_manual(pages):
 
 
 def check_known_forks(page):
-    source = (ROOT / "shared/proto/rollup_rules.c").read_text(encoding="utf-8")
-    known = re.findall(r'"([^"]+)"', re.search(r"KNOWN_FORKS\[\] = \{(.*?)\}", source, re.S).group(1))
-    listed = re.findall(r"`([^`]+)`", page.partition("knows these forks:")[2].partition("\n\n")[0])
+    source = (ROOT / "shared/proto/hard_forks.def").read_text(encoding="utf-8")
+    known = re.findall(r'^FORK\("(\w+)"', source, re.M)
+    listed = re.findall(r"`([^`]+)`", page.partition("knows these forks:")[2].partition(" (formerly")[0])
     if listed != known:
         yield f"docs/upgrading.md lists the forks {listed}, but healthd knows {known}"
 

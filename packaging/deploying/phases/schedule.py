@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import dataclasses
 
-from deploying import chain, forks, rules
+from deploying import chain, forks, known_forks, rules
 from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import say
@@ -80,7 +80,7 @@ def check_times(job: Job, host: Host, schedules: Schedules, now_s: float) -> Non
     of_genesis = dataclasses.replace(schedules.from_genesis, start_s=wanted.node.start_s)
     if mistake := forks.find_implausible(wanted.node, now_s) or forks.find_implausible(of_genesis, now_s):
         raise Failure(f"on {host.name}, {mistake}")
-    names = [name for name in forks.ONLY_LISTED_BY_GETH if name in {**wanted.node.times, **of_genesis.times}]
+    names = [name for name in known_forks.ONLY_LISTED_BY_GETH if name in {**wanted.node.times, **of_genesis.times}]
     if names and runs_geth(job, host, schedules.words):
         raise Failure(f"{host.name} would run op-geth, which accepts a time for {names[0]}, but does not implement "
                       f"that fork. It would leave the chain then: change to op-reth first ({MANUAL}/clients.md)")
