@@ -18,22 +18,18 @@ struct voter_state {
     bool is_ready;       /* It sequences, or could take over. */
 };
 
-static struct voter_state assess_voter(const struct core *core, const struct replication_report *replication,
-                                       bool is_halted, uint64_t id)
+static struct voter_state assess_voter(const struct core *core, bool is_halted, uint64_t id)
 {
-    const uint64_t lag_ms = replication_find_member(replication, id).lag_ms;
-    const bool is_self = id == core->raft_id;
+    const uint64_t now_ms = clock_mono_ms();
+    const enum member_fault fault =
+        replication_find_fault(core, id, saturating_sub(now_ms, LIMIT_UNREACHABLE_MS), now_ms);
     struct msg_status_report report;
     uint64_t age_ms;
-    if (!peers_get_status_report(core->peers, id, clock_mono_ms(), &report, &age_ms) ||
-        (!is_self && !peers_is_connected(core->peers, id)))
-        return (struct voter_state){.failure = "is unreachable"};
-    if (replication_lags(lag_ms))
-        return (struct voter_state){.failure = "lags behind the Raft log"};
-    if (age_ms > LIMIT_UNREACHABLE_MS)
-        return (struct voter_state){.failure = "is unreachable"};
-    if (status_report_disk_hangs(&report))
-        return (struct voter_state){.failure = "has a disk that hangs"};
+    if (fault != MEMBER_WORKS)
+        return (struct voter_state){.failure = member_describe_fault(fault)};
+    /* Its vote works, but nothing would tell if that changed during the maintenance. */
+    if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) || age_ms > LIMIT_UNREACHABLE_MS)
+        return (struct voter_state){.failure = "does not report its status"};
     /* A halt hides whether a voter is ready, and leaves no chain to stop. */
     if (is_halted)
         return (struct voter_state){.is_ready = report.reason != READY_WITNESS && !core_is_replica(core, id)};
@@ -47,19 +43,17 @@ static bool find_drain_loss(const struct core *core, const struct orders *orders
 {
     const struct membership *all = core_membership(core);
     const struct member *drained = identity_find_name(all, name);
-    struct replication_report replication;
     char failed[SERVER_ID_SIZE] = "";
     const char *failure = NULL;
     unsigned voters = 0, other_working = 0, other_ready = 0;
     bool is_working = false;
     if (drained == NULL || drained->role != MEMBER_VOTER)
         return false;
-    replication_get_report(core, clock_mono_ms(), &replication);
     for (const struct member *m = all->members; m < all->members + all->count; m++) {
         char own_name[SERVER_ID_SIZE];
         if (m->role != MEMBER_VOTER)
             continue;
-        const struct voter_state state = assess_voter(core, &replication, orders->halt.kind >= HALT_PAUSED, m->id);
+        const struct voter_state state = assess_voter(core, orders->halt.kind >= HALT_PAUSED, m->id);
         core_server_name(core, m->id, own_name);
         voters++;
         if (m == drained) {

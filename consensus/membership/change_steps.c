@@ -94,29 +94,14 @@ static int probe(struct core *core, struct member_changes *changes)
 
 /* ---- changing the configuration ---- */
 
-static bool has_hung_disk(const struct core *core, uint64_t id)
-{
-    struct msg_status_report report;
-    uint64_t age_ms;
-    return peers_get_status_report(core->peers, id, clock_mono_ms(), &report, &age_ms) &&
-           status_report_disk_hangs(&report);
-}
-
-/* Returns a bit mask of the live members: this server, and the connected members that have been in contact since
- * `since_ms`. One whose disk hangs or whose log lags still answers, but would hold up every commit, so it is left out.
- * Bit i stands for conf->members[i]. */
+/* Returns a bit mask of the members that work, and have been in contact since `since_ms`. Bit i stands for
+ * conf->members[i]. */
 static uint32_t find_alive(const struct core *core, const struct membership *conf, uint64_t since_ms)
 {
-    struct replication_report replication;
     uint32_t alive = 0;
-    replication_get_report(core, clock_mono_ms(), &replication);
-    for (unsigned i = 0; i < conf->count; i++) {
-        uint64_t id = conf->members[i].id;
-        bool is_in_contact = peers_is_connected(core->peers, id) && peers_contact_ms(core->peers, id) >= since_ms;
-        const bool lags = replication_lags(replication_find_member(&replication, id).lag_ms);
-        if ((is_in_contact || id == core->raft_id) && !has_hung_disk(core, id) && !lags)
+    for (unsigned i = 0; i < conf->count; i++)
+        if (replication_find_fault(core, conf->members[i].id, since_ms, clock_mono_ms()) == MEMBER_WORKS)
             alive |= UINT32_C(1) << i;
-    }
     return alive;
 }
 

@@ -12,7 +12,7 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
 {
     const struct member_status *m = member_find(status, name);
     char absence[MEMBER_ABSENCE_SIZE];
-    if (needs_ready ? member_is_ready(m) : m->is_reachable && !member_log_lags(m))
+    if (needs_ready ? member_is_ready(m) : m->fault == MEMBER_WORKS)
         return true;
     member_describe_absence(m, absence);
     if (!m->exists)
@@ -22,6 +22,8 @@ bool preflight_target(const struct conductor_status *status, const char *name, b
     else if (member_log_lags(m))
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "the Raft log of %.128s lags by %" PRIu64 " s", name,
                  m->log_lag_ms / 1000);
+    else if (member_disk_hangs(m))
+        snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s %s", name, member_describe_fault(m->fault));
     else if (!m->is_voter)
         snprintf(ret_why, PREFLIGHT_WHY_SIZE, "%.128s has no vote", name);
     else if (m->is_drained)

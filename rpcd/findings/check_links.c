@@ -105,6 +105,6 @@ void doctor_check_links(struct doctor_report *r, const struct conductor_status *
                    text);
     }
     FOR_EACH_MEMBER (m, s)
-        if (member_log_lags(m) && !member_disk_hangs(m))
+        if (member_log_lags(m))
             report_log_lag(r, s, m);
 }

@@ -45,7 +45,7 @@ static const char *replacement_caveat(const struct conductor_status *s, unsigned
 
 static const char *describe_failure(const struct member_status *m)
 {
-    if (member_log_lags(m) && !member_disk_hangs(m))
+    if (member_log_lags(m))
         return "lagging";
     return m->is_reachable ? "failed" : "unreachable";
 }

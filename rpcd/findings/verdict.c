@@ -33,11 +33,10 @@ static enum ready_reason effective_readiness(const struct member_status *m)
 struct member_state verdict_member_state(const struct conductor_status *s, const struct member_status *m)
 {
     const enum ready_reason own = effective_readiness(m);
-    const bool lacks_lease = s->is_leader && !s->has_lease && !s->is_transferring;
     const bool looks_ready = own == READY_OK || own == READY_WITNESS || own == READY_REPLICA;
     if (!m->is_reachable)
         return (struct member_state){"unreachable", "unreachable", true};
-    if (looks_ready && (s->working_voters < s->quorum || lacks_lease))
+    if (looks_ready && conductor_status_lacks_quorum(s))
         return (struct member_state){"no_quorum", "no quorum", true};
     if (looks_ready && !s->has_leader)
         return (struct member_state){"no_leader", "no leader", true};

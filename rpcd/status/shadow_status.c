@@ -5,6 +5,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/min_max.h"
 #include "shared/proto/ready_reason.h"
+#include "shared/shm/page_members.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -59,10 +60,8 @@ static bool find_missing_conductor(const struct page_consensus *p, const char *w
             return OBSTACLE("%.64s does not answer%s", s->id, way_out);
         if (is_witness(s))
             continue;
-        if (status_report_disk_hangs(&s->report))
-            return OBSTACLE("the disk of %.64s hangs%s", s->id, way_out);
-        if (replication_lags(s->replication.lag_ms))
-            return OBSTACLE("the Raft log of %.64s lags%s", s->id, way_out);
+        if (page_server_find_fault(s) != MEMBER_WORKS)
+            return OBSTACLE("%.64s %s%s", s->id, member_describe_fault(page_server_find_fault(s)), way_out);
         sequencers++;
         if (s->report.shadow.go_state == GO_NOT_CONFIGURED)
             return OBSTACLE("%.64s runs without --shadow.go-rpc", s->id);

@@ -171,6 +171,7 @@ static void put_servers(struct text *o, const struct page_consensus *p)
         put_server(o, s, i == 0);
         text_put(o, ",\"connected\":%s,\"reachable\":%s", bool_text(s->is_connected != 0),
                  bool_text(member_counts_as_reachable(s->is_connected != 0, s->contact_age_ms)));
+        text_put(o, ",\"fault\":\"%s\"", status_name_of(NAMES_OF_MEMBER_FAULT, page_server_find_fault(s)));
         text_put(o, ",\"catching_up\":%s,\"replica\":%s", bool_text(s->is_catching_up != 0),
                  bool_text(s->is_replica != 0));
         text_put(o, ",\"drained\":%s,\"awaited\":%s,\"forked\":%s,\"contact_age_ms\":", bool_text(s->is_drained != 0),

@@ -15,6 +15,11 @@ const char *conductor_status_explain_no_leader(const struct conductor_status *s)
     return s->has_leader ? NULL : "knows no leader";
 }
 
+bool conductor_status_lacks_quorum(const struct conductor_status *s)
+{
+    return s->working_voters < s->quorum || (s->is_leader && !s->has_lease && !s->is_transferring);
+}
+
 bool conductor_status_op_node_is_silent(const struct conductor_status *s)
 {
     return s->readiness == READY_NODE_DOWN || member_op_node_hangs(s->self);
@@ -46,7 +51,7 @@ bool member_is_ready(const struct member_status *m)
 const char *conductor_status_qualify_working(const struct conductor_status *s)
 {
     FOR_EACH_MEMBER (m, s)
-        if (m->is_voter && member_log_lags(m) && !member_disk_hangs(m))
+        if (m->is_voter && member_log_lags(m))
             return " with an up-to-date Raft log";
     return s->working_voters < s->reachable_voters ? " with a working disk" : "";
 }

@@ -10,6 +10,7 @@
 #include "rpcd/status_reader/batcher_status.h"
 #include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
+#include "shared/proto/member_fault.h"
 #include "shared/proto/reason_codes.h"
 #include "shared/proto/wait_reason.h"
 #include "shared/shm/page_contents.h"
@@ -75,6 +76,7 @@ struct member_status {
     bool is_self, is_leader, is_voter, is_replica, is_drained, is_awaited, is_forked, is_reachable;
     bool is_catching_up; /* The member has no vote, and cannot be promoted yet. Only the leader reports this. */
     uint64_t log_lag_ms, round_trip_ms, loss_per_10000; /* These are the leader's measurements. */
+    enum member_fault fault;
     enum fork_readiness fork_readiness;
     bool has_report;
     bool is_current; /* The member is reachable, and its last status report is recent. */
@@ -283,6 +285,8 @@ void conductor_status_decode_membership(const cJSON *json, struct conductor_stat
 
 /* Explains why no leader is known, as a phrase that follows the node's name. Returns NULL if one is known. */
 const char *conductor_status_explain_no_leader(const struct conductor_status *s);
+/* Returns whether too few voters work. A leader that is cut off notices that earlier, by the end of its lease. */
+bool conductor_status_lacks_quorum(const struct conductor_status *s);
 /* Returns whether the op-node of the node that sent the status does not answer, although its process may run. */
 bool conductor_status_op_node_is_silent(const struct conductor_status *s);
 /* Returns the name of a node that is known to sequence now, or NULL. */
@@ -291,29 +295,20 @@ const char *conductor_status_find_sequencer(const struct conductor_status *s);
 /* Returns the member named `id`. For an unknown name, it returns a placeholder whose `exists` and other flags are all
  * false, never NULL. */
 const struct member_status *member_find(const struct conductor_status *s, const char *id);
-/* Returns whether a member counts as reachable. All output that operators see uses this definition, so that the status,
- * doctor and the status page agree. */
-static inline bool member_counts_as_reachable(bool is_connected, uint64_t contact_age_ms)
-{
-    return is_connected && contact_age_ms <= LIMIT_UNREACHABLE_MS;
-}
 /* Returns whether the member is a failover target: an undrained voter whose recent status report says that it is
  * ready. */
 bool member_is_ready(const struct member_status *m);
 static inline bool member_disk_hangs(const struct member_status *m)
 {
-    return m->is_current && m->readiness == READY_DISK_HANGS;
+    return m->fault == MEMBER_DISK_HANGS;
 }
-/* An unreachable member lags too, but that is only a symptom. */
 static inline bool member_log_lags(const struct member_status *m)
 {
-    return m->is_reachable && replication_lags(m->log_lag_ms);
+    return m->fault == MEMBER_LOG_LAGS;
 }
-/* Returns whether the member is a voter that helps to commit blocks: it is reachable, its disk does not hang, and its
- * log does not lag. */
 static inline bool member_is_working_voter(const struct member_status *m)
 {
-    return m->is_voter && m->is_reachable && !member_disk_hangs(m) && !member_log_lags(m);
+    return m->is_voter && m->fault == MEMBER_WORKS;
 }
 /* Returns the words, such as " with a working disk", that set the working voters apart from the other reachable ones,
  * or "" if there are no others. */

@@ -217,6 +217,9 @@ static void decode_member(struct conductor_status *s, const cJSON *json, struct 
     m->is_voter = m->exists && m->suffrage == SUFFRAGE_VOTER;
     m->is_reachable = m->is_self || member_counts_as_reachable(is_connected, m->contact_age_ms);
     decode_report(s, object(s, json, "record"), m);
+    /* Releases up to 0.6.0 send only the facts. */
+    m->fault = status_value_of(NAMES_OF_MEMBER_FAULT, text(s, json, "fault"),
+                               member_find_fault(m->is_reachable, m->readiness == READY_DISK_HANGS, m->log_lag_ms));
 }
 
 static void decode_members(struct conductor_status *s, const cJSON *json)

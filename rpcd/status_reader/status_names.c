@@ -1,6 +1,7 @@
 #include "rpcd/status_reader/status_names.h"
 
 #include "rpcd/status_reader/batcher_status.h"
+#include "shared/proto/member_fault.h"
 #include "shared/proto/messages_supervisor_consensus.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/proto/wait_reason.h"
@@ -129,6 +130,12 @@ static const char *const unmanaged_states[UNMANAGED_STATE_COUNT] = {
     [UNMANAGED_NOT_LOADING] = "not_loading",
     [UNMANAGED_SILENT] = "silent",
 };
+static const char *const member_faults[MEMBER_FAULT_COUNT] = {
+    [MEMBER_WORKS] = "none",
+    [MEMBER_UNREACHABLE] = "unreachable",
+    [MEMBER_DISK_HANGS] = "disk_hangs",
+    [MEMBER_LOG_LAGS] = "log_lags",
+};
 static const char *const funds[FUNDS_COUNT] = {
     [FUNDS_ENOUGH] = "enough",
     [FUNDS_LOW] = "low",
@@ -172,6 +179,8 @@ static const char *find_name(enum status_enum type, uint64_t value)
         return PICK(go_states, value);
     case NAMES_OF_FORK_READINESS:
         return PICK(fork_readiness, value);
+    case NAMES_OF_MEMBER_FAULT:
+        return PICK(member_faults, value);
     case NAMES_OF_POSTING:
         return PICK(posting_states, value);
     case NAMES_OF_BATCHER_REASON:

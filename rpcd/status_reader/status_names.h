@@ -22,6 +22,7 @@ enum status_enum {
     NAMES_OF_GO_STATE,        /* The names of enum go_state. */
     NAMES_OF_VETO,            /* The names of enum start_veto. */
     NAMES_OF_FORK_READINESS,  /* The names of enum fork_readiness. */
+    NAMES_OF_MEMBER_FAULT,    /* The names of enum member_fault. */
     NAMES_OF_LIFECYCLE,       /* The names of enum lifecycle_state. */
     NAMES_OF_POSTING,         /* The names of enum posting_state. */
     NAMES_OF_BATCHER_REASON,  /* The names of enum batcher_reason. */

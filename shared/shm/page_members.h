@@ -5,6 +5,7 @@
 
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
+#include "shared/proto/member_fault.h"
 #include "shared/shm/page_contents.h"
 
 /* Visits every server of the consensus page, replicas included. */
@@ -15,6 +16,12 @@
 static inline bool heads_are_usable(const struct page_consensus *c, const struct page_server *member)
 {
     return member->report_age_ms <= LIMIT_UNREACHABLE_MS && !chain_id_differs(&member->report.facts.chain, &c->chain);
+}
+
+static inline enum member_fault page_server_find_fault(const struct page_server *s)
+{
+    return member_find_fault(member_counts_as_reachable(s->is_connected != 0, s->contact_age_ms),
+                             status_report_disk_hangs(&s->report), s->replication.lag_ms);
 }
 
 /* Returns the newest block that the member's op-node has derived from L1. */

@@ -1,7 +1,7 @@
 #include "rpcd/conductorctl/kubernetes/plan.h"
 
-#include "shared/base/time_limits.h"
 #include "shared/proto/ready_reason.h"
+#include "shared/proto/replication_report.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,7 +65,7 @@ void rollout_classify(struct rollout_pod *pod, const char *ready, const char *me
     pod->state = find_state(ready, metrics);
     pod->is_held_down = has_reason(ready, READY_HELD_DOWN);
     pod->log_lags = has_reason(ready, READY_LOG_LAGS) ||
-                    read_metric(metrics, "\nop_conductor_log_lag_seconds ") * 1000 > (double)LIMIT_LOG_LAG_MS;
+                    replication_lags((uint64_t)(read_metric(metrics, "\nop_conductor_log_lag_seconds ") * 1000));
     pod->fetches_payloads = pod->state >= POD_VOTING && read_metric(metrics, "\nop_conductor_kept_awaited_blocks ") > 0;
     pod->is_non_voter = pod->state == POD_READY && strstr(metrics, "\nop_conductor_ready 0\n") != NULL;
     pod->may_be_sequencing = pod->state != POD_DOWN && !has_reason(ready, READY_NODE_DOWN) &&

@@ -29,7 +29,7 @@ static void count_voters(struct impact *o, const char *leaving)
         if (!member_is_working_voter(m)) {
             phrase_list(o->failed, sizeof o->failed, ", ", m->id);
             o->has_hung_disk = o->has_hung_disk || member_disk_hangs(m);
-            o->has_lagging_log = o->has_lagging_log || (member_log_lags(m) && !member_disk_hangs(m));
+            o->has_lagging_log = o->has_lagging_log || member_log_lags(m);
             continue;
         }
         o->working++;
