@@ -18,7 +18,7 @@ static unsigned count_lagging_voters(const struct conductor_status *s)
 {
     unsigned count = 0;
     FOR_EACH_MEMBER (m, s)
-        if (m->is_voter && member_log_lags(m) && !member_disk_hangs(m))
+        if (m->is_voter && member_log_lags(m))
             count++;
     return count;
 }
@@ -61,24 +61,29 @@ static void check_quorum(struct doctor_report *r, const struct conductor_status 
 
 static void check_failover_targets(struct doctor_report *r, const struct conductor_status *s)
 {
-    unsigned ready = 0;
-    const struct member_status *last_ready = NULL;
-    FOR_EACH_MEMBER (m, s) {
-        if (!m->is_voter || !m->is_current || m->is_replica)
-            continue;
-        /* A member with a hung op-node counts as ready here. The hang has its own finding, and should not be reported
-         * again as a missing failover target. */
-        if (!expected_ready(s, m) && !member_op_node_hangs(m))
-            continue;
-        ready++;
-        last_ready = m;
-    }
-    if (s->voters <= 1 || ready >= 2)
-        return;
     static const char fix[] = "run conductorctl doctor NAME for the members that are not ready";
-    if (last_ready == NULL)
+    const struct sequencer_counts count = expected_count_sequencers(s);
+    const struct member_status *last_ready = NULL;
+    unsigned ready = 0, hung = 0;
+    /* Without a quorum or a leader, no member can take over, whatever it reports. Another finding says why. */
+    if (s->voters <= 1 || conductor_status_lacks_quorum(s) || !s->has_leader)
+        return;
+    FOR_EACH_MEMBER (m, s) {
+        if (!member_is_working_voter(m) || !m->is_current || m->is_replica || m->is_drained)
+            continue;
+        if (member_op_node_hangs(m)) {
+            hung++;
+        } else if (expected_ready(s, m)) {
+            ready++;
+            last_ready = m;
+        }
+    }
+    /* A hang has its own finding, and so has a drain that leaves no failover target. */
+    if (ready + hung >= 2 || (count.drained > 0 && count.undrained <= 1))
+        return;
+    if (last_ready == NULL && (!s->leader->is_sequencing || s->stall_ms > 0))
         doctor_add(r, DOCTOR_ERROR, FINDING_NO_FAILOVER_TARGET, fix, "no voter is ready to sequence");
-    else if (last_ready->is_leader)
+    else if (last_ready == NULL || last_ready->is_leader)
         doctor_add(r, DOCTOR_WARNING, FINDING_NO_FAILOVER_TARGET, fix,
                    "there is no failover target: no other voter is ready to take over");
     else

@@ -4,6 +4,7 @@ import shutil
 import time
 
 import certificates
+from degraded import consistency
 from degraded.states import slow_disk
 from scene import WitnessNode, cl, scenario, variants, wall_ms
 from shadow import UNMANAGED, refusal, shadowing
@@ -217,3 +218,26 @@ def wait_ready_waits_for_the_head_of_op_node(s):
     lead.ctl("resume", "--all")
     assert json.loads(node.ctl("wait-ready", "--json"))["node_head"] is not None
     witness.ctl("wait-ready")
+
+
+@scenario(flags=["--healthcheck.unsafe-interval=3"])
+def doctor_agrees_with_itself(s):
+    """The table in degraded/ checks one fault at a time. These faults leave no failover target, and then no quorum."""
+    lead = s.c.wait_sequencer()
+    first, second = s.others(lead)
+    lead.ctl("pause", "--all")
+    wait_finding(lead, "no_failover_target")
+    consistency.check(s.c.nodes)
+    lead.ctl("unpause", "--all")
+    s.wait_ready(*s.c.nodes)
+    lead.ctl("drain", first.name)
+    second.ctl("pause")
+    wait_finding(second, "no_failover_target")
+    consistency.check(s.c.nodes)
+    second.ctl("unpause")
+    lead.ctl("undrain", first.name)
+    first.kill_tree()
+    second.kill_tree()
+    wait_finding(lead, "quorum_lost")
+    wait_finding(lead, "unhealthy")
+    consistency.check([lead])

@@ -1,6 +1,7 @@
 /* Prints the text of `conductorctl status`: a summary, the cluster's members, and details of the node that was
  * queried. */
 #include "rpcd/conductorctl/conductorctl.h"
+#include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/findings/verdict.h"
 #include "rpcd/status_reader/batcher_words.h"
 #include "rpcd/status_reader/status_words.h"
@@ -132,6 +133,8 @@ static void print_conductor(FILE *out, const struct conductor_status *s)
     const struct member_state own = verdict_member_state(s, s->self);
     const bool is_overruled = s->readiness == READY_OK && s->self->exists && own.is_overruled,
                has_text = s->health_text[0] != '\0';
+    const bool is_expected =
+        s->health == HEALTH_UNSAFE_LAG && (s->self->failing & ~HEALTH_BITS_OF_AGE) == 0 && expected_no_blocks(s);
     fprintf(out, LABEL "%s (version %s)\n", "node", s->node, s->version);
     fprintf(out, LABEL "%s, term %" PRIu64 "%s\n", "role", s->role_name, s->term,
             s->is_overridden ? ", leadership overridden" : "");
@@ -144,8 +147,8 @@ static void print_conductor(FILE *out, const struct conductor_status *s)
         fprintf(out, LABEL "has lost its tail, up to entry %" PRIu64 SEE_DOCTOR "\n", "raft log", s->lost_index);
     fprintf(out, LABEL "%s%s%s%s\n", "active", yes_no(s->is_active), s->is_paused ? ", paused" : "",
             s->is_stopped ? ", stopped" : "", s->halt.kind != HALT_NONE ? ", halted" : "");
-    fprintf(out, LABEL "%s%s%s%s\n", "healthy", yes_no(s->is_healthy), has_text ? " (" : "", s->health_text,
-            has_text ? ")" : "");
+    fprintf(out, LABEL "%s%s%s%s%s\n", "healthy", yes_no(s->is_healthy), has_text ? " (" : "", s->health_text,
+            has_text ? ")" : "", is_expected ? ", as expected while no block is due" : "");
     fprintf(out, LABEL "%s\n", "readiness", is_overruled ? own.text : words_describe_node(s));
     fprintf(out, LABEL "%s\n", "sequencing",
             s->sequencer_active == NODE_DONT_KNOW ? "unknown" : yes_no(s->sequencer_active == NODE_YES));

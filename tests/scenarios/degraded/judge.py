@@ -8,6 +8,7 @@ import json
 import re
 import time
 
+from degraded import consistency
 from degraded.stage import Stage
 from degraded.states import State
 from scene import cl, wall_ms
@@ -60,6 +61,8 @@ def check_advice(stage, state):
             assert set(named) <= set(state.broken_nodes()), f"doctor on {node.name} endangers the chain: {finding}"
         is_doubtful = any(f["next_step"] and "doctor on another member" in f["fix"] for f in findings)
         assert is_doubtful == (state.is_cut_off and node is stage.faulty), f"doctor on {node.name} says {findings}"
+        if not stage.is_under_go():
+            consistency.check([node])
 
 
 def check_order(stage, order, since_ms):

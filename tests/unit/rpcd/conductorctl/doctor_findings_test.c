@@ -173,10 +173,9 @@ static void what_holds_the_chain_is_the_next_step(void **state)
     (void)state;
     expect("{" WELL
            "'waits_for':'op_node'," SERVERS(DRAINED("a"), VOTER("b", "", "'ready_reason':'witness'"), SILENT("c")) "}",
-           "drained waits quorum successor contact",
-           "is stalled; when its maintenance is over, run conductorctl undrain a");
+           "drained waits quorum contact", "is stalled; when its maintenance is over, run conductorctl undrain a");
     expect("{'node':'a','health_reason':'ok'," SERVERS(DRAINED("a"), SILENT("b"), SILENT("c")) "}",
-           "drained leader quorum successor contact contact", "1 of 3 voters");
+           "drained leader quorum contact contact", "1 of 3 voters");
     expect("{" OLD SERVERS(PAUSED("a"), PAUSED("b"), PAUSED("c")) "}",
            "all-paused health flashblocks successor ready ready", "unpause --all");
     expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), PAUSED("c")) "}", "ready", "unpause --node c");
@@ -189,7 +188,7 @@ static void the_cause_comes_first(void **state)
 {
     (void)state;
     expect("{'node':'a','health_reason':'unsafe_lag'," SERVERS(READY("a"), SILENT("b"), SILENT("c")) "}",
-           "health leader quorum successor contact contact", "1 of 3 voters");
+           "health leader quorum contact contact", "1 of 3 voters");
     expect("{" OLD "'waits_for':'safe_head'," SERVERS(READY("a"), SEQUENCING("b", "ready"), READY("c")) "}",
            "health waits", "op-batcher");
 }
