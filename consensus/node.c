@@ -98,6 +98,7 @@ static bool close_all(struct node *n)
     for (uint64_t end = clock_mono_ms() + CLOSE_MS; uv_run(&n->loop, UV_RUN_NOWAIT) && clock_mono_ms() < end;)
         (void)usleep(1000);
     export_close(&n->exports);
+    fork_search_end(&n->rewind.fork_search);
     state_free(n->core.state);
     worker_close(&n->worker);
     return uv_loop_close(&n->loop) == 0;

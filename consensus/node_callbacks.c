@@ -102,12 +102,33 @@ static void io_send(void *ctx, uint64_t peer_id, const struct wire_msg *msg)
     peers_send(n->core.peers, peer_id, msg);
 }
 
+static bool is_member(const struct node *n)
+{
+    return identity_find_id(core_view(&n->core).committed_membership, n->core.raft_id) != NULL;
+}
+
 /* Whether applying the entry should produce a log message and an event. Entries that are applied again after a restart,
  * or that precede this server's membership, are old and are applied silently. */
 static bool is_live_entry(const struct node *n, uint64_t index)
 {
-    return index > n->core.startup_last_index &&
-           identity_find_id(core_view(&n->core).committed_membership, n->core.raft_id) != NULL;
+    return index > n->core.startup_last_index && is_member(n);
+}
+
+/* Whether the entry may be one that all members stored, and none applied before it stopped. The leader that commits it
+ * appends an entry of its own term, so this holds after one restart only. */
+static bool was_in_flight(const struct node *n, uint64_t index, uint64_t term)
+{
+    return index == n->core.startup_last_index && term != core_view(&n->core).term && is_member(n);
+}
+
+static enum head_source find_head_source(const struct node *n, bool is_rewind, uint64_t index, uint64_t term)
+{
+    if (is_rewind || state_head_payload(n->core.state) == NULL)
+        return HEAD_SOURCE_MOVE;
+    const struct driver_view view = core_view(&n->core);
+    if (term == view.term && view.state == RAFT_ROLE_LEADER)
+        return HEAD_SOURCE_OWN;
+    return term == view.term && index > n->core.startup_last_index ? HEAD_SOURCE_LEADER : HEAD_SOURCE_OLD;
 }
 
 static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint64_t term, struct entry *e)
@@ -116,9 +137,16 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
     const struct block_id before = head != NULL ? *head : (struct block_id){0};
     const enum halt_kind halt = (enum halt_kind)state_orders(n->core.state)->halt.kind;
     const bool was_superseded = halt_is_of_superseded_cluster(&state_orders(n->core.state)->halt);
-    struct msg_head_event rewind;
+    struct move_report move;
     struct leader_view view;
-    bool is_rewind = report_move_prepare(&n->core, e, &rewind);
+    const bool is_rewind = report_move_prepare(&n->core, e, &move);
+    const bool is_reported = move.is_move && (is_live_entry(n, index) || was_in_flight(n, index, term));
+    if (is_reported) {
+        move.event.log_index = index;
+        move.event.is_past = !is_live_entry(n, index);
+        fork_search_begin(&n->rewind.fork_search, state_block_index(n->core.state), &move.event, move.last_acknowledged,
+                          clock_mono_ms());
+    }
     enum proposal_result result = state_apply(n->core.state, index, e);
     if (result == PROPOSAL_ORDERS_ONLY && is_live_entry(n, index)) {
         halt_superseded_on_orders(&n->core, &n->superseded, was_superseded);
@@ -128,6 +156,7 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
         return result;
     const uint64_t now_ms = clock_mono_ms();
     core_note_head_changed(&n->core, now_ms);
+    core_note_head_source(&n->core, find_head_source(n, is_rewind, index, term), index, term);
     if (!is_rewind && state_head_payload(n->core.state) != NULL && term != n->core.built_term) {
         n->core.built_term = term;
         n->core.built_first = state_head(n->core.state)->number;
@@ -146,11 +175,14 @@ static enum proposal_result apply_proposal(struct node *n, uint64_t index, uint6
     if ((is_rewind || is_off_chain) && is_live_entry(n, index)) {
         leader_view_build(&n->core, &view);
         move_head_assess(&n->core, &n->rewind, &view, now_ms);
-        if (is_rewind)
-            report_move_rewind(&n->core, &n->rewind, &rewind);
     }
-    if (!is_rewind && state_head_payload(n->core.state) == NULL && is_live_entry(n, index))
-        report_move_advance(&n->core);
+    if (is_reported)
+        report_move_applied(&n->core, &n->rewind, &move.event);
+    else if (!hash_is_known(before.hash) && state_head_payload(n->core.state) == NULL && is_live_entry(n, index))
+        report_move_applied(&n->core, &n->rewind,
+                            &(struct msg_head_event){.kind = HEAD_ADVANCED,
+                                                     .term = core_view(&n->core).term,
+                                                     .block = *state_head(n->core.state)});
     return result;
 }
 
@@ -192,7 +224,10 @@ static int io_restore(void *ctx, const struct snapshot *s)
     core_reset_head_time(&n->core, clock_mono_ms());
     acknowledgements_note_head(&n->commits.acknowledgements, 0, 0);
     retained_reset(&n->backfill.retained);
-    return state_snapshot_restore(n->core.state, s);
+    const int rc = state_snapshot_restore(n->core.state, s);
+    if (rc == 0)
+        core_note_head_source(&n->core, HEAD_SOURCE_OLD, s->index, s->term);
+    return rc;
 }
 
 /* Logs that data from a peer was rejected. The log is rate-limited, because the sender keeps retrying. */

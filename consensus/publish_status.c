@@ -106,6 +106,7 @@ void publish_page(struct node *n)
     page.head_changed_ms = n->core.head_changed_ms;
     page.built_term = n->core.built_term;
     page.built_first = n->core.built_first;
+    page.head_runs = n->core.head_runs;
     page.burst_ms = n->core.head_changed_ms - n->core.burst_began_ms;
     page.commit_index = view.commit_index;
     page.applied_index = view.applied_index;

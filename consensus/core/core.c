@@ -2,6 +2,9 @@
 
 #include "consensus/entries/identity.h"
 #include "shared/base/time_limits.h"
+#include "shared/payload/record.h"
+
+#include <endian.h>
 
 bool core_has_blocks(const struct core *core)
 {
@@ -55,8 +58,27 @@ void core_note_head_changed(struct core *core, uint64_t now_ms)
     core->head_changed_ms = now_ms;
 }
 
+void core_note_head_source(struct core *core, enum head_source source, uint64_t index, uint64_t term)
+{
+    const struct window_item *payload = state_head_payload(core->state);
+    struct payload_record_header header = {0};
+    if (state_head(core->state) == NULL)
+        return;
+    if (payload != NULL)
+        memcpy(&header, payload->record, sizeof header);
+    struct head_run change = {.source = source, .term = term, .last = *state_head(core->state)};
+    change.first_index = change.last_index = index;
+    const bool was_stored = source != HEAD_SOURCE_OWN && index <= core->startup_last_index;
+    change.first_ms = change.last_ms = was_stored ? core->started_ms : core->head_changed_ms;
+    change.first_timestamp = change.last_timestamp = le64toh(header.timestamp);
+    change.first_number = change.last.number;
+    head_runs_add(&core->head_runs, &change, core->block_time_ms);
+}
+
 void core_reset_head_time(struct core *core, uint64_t now_ms)
 {
+    if (core->started_ms == 0)
+        core->started_ms = now_ms;
     core->head_changed_ms = now_ms;
 }
 
@@ -86,6 +108,7 @@ void core_note_membership(struct core *core, const struct membership *m)
 
 void core_note_status_report(struct core *core, const struct msg_status_report *report)
 {
+    core->block_time_ms = report->block_ms;
     core->is_paused = report->paused != 0;
     core->is_stopped = report->reason == READY_STOPPED;
 }

@@ -15,6 +15,7 @@
 #include "shared/base/min_max.h"
 #include "shared/config/worker_config.h"
 #include "shared/ipc/chan.h"
+#include "shared/proto/head_run.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -48,8 +49,10 @@ struct core {
     /* The head and the chain that the last such entries of the recovered log name, or all zeros. */
     struct block_id startup_head;
     struct chain_id startup_chain;
-    uint64_t head_changed_ms;           /* When the consensus head last changed, or the time of startup. */
-    uint64_t built_term, built_first;   /* See struct page_consensus. */
+    uint64_t head_changed_ms;         /* When the consensus head last changed, or the time of startup. */
+    uint64_t built_term, built_first; /* See struct page_consensus. */
+    struct head_runs head_runs;
+    uint64_t started_ms, block_time_ms;
     uint64_t burst_began_ms;            /* When the latest burst of closely spaced consensus head changes began. */
     uint64_t doubt_from_ms;             /* See core_set_doubt. It is 0 until that is first called. */
     bool has_logged_block;              /* The log has contained a block, applied or not. */
@@ -132,6 +135,8 @@ void core_set_doubt(struct core *core, uint64_t from_ms);
 void core_apply_settings(struct core *core, const struct config_consensus *config);
 /* Records the time at which an applied entry has changed the consensus head. */
 void core_note_head_changed(struct core *core, uint64_t now_ms);
+/* Adds the consensus head to `head_runs`, after the entry or snapshot with this index and term has set it. */
+void core_note_head_source(struct core *core, enum head_source source, uint64_t index, uint64_t term);
 /* Makes the consensus head count as having changed at `now_ms`. It is called at startup, and when a snapshot is
  * installed. */
 void core_reset_head_time(struct core *core, uint64_t now_ms);

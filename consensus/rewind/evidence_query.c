@@ -144,6 +144,12 @@ void evidence_query_send(struct core *core, struct rewind *rewind, const struct 
     const struct block_range *adopted = block_index_adopted_range_of(v->chain.block_index, rewind->op_node_head.number);
     if (adopted != NULL && rewind->op_node_head.number < adopted->last)
         q.ancestor_number = adopted->first - 1;
+    /* The search for a fork point delays no decision. During a halt, op-node can stay ahead for good, and none is due.
+     */
+    const uint64_t fork_number = fork_search_next(&rewind->fork_search);
+    const bool is_search_first = v->is_halted && now_ms < rewind->fork_search.progress_ms + LIMIT_EVIDENCE_MS;
+    if (fork_number != 0 && (q.ancestor_number == 0 || is_search_first))
+        q.ancestor_number = fork_number;
     list_origins(v->chain.block_index, &q);
     list_older_origins(v->chain.block_index, confirmed, &q);
     q.reorg_fingerprint =

@@ -263,6 +263,8 @@ void move_head_review(struct core *core, struct rewind *rewind, const struct lea
     move_head_assess(core, rewind, v, now_ms);
     prune_mark_update(&rewind->prune, index, &v->members);
     block_index_prune_below(index, block_index_marks(index).finalized);
+    if (fork_search_update(&rewind->fork_search, index, member_reports_self(&v->members), now_ms))
+        report_move_fork_point(core, rewind);
     evidence_query_send(core, rewind, v, now_ms);
     propose_if_due(core, rewind, v, false, now_ms);
 }

@@ -13,7 +13,8 @@
  *    because its block may complete the evidence.
  * 4. The move's log entry names the head that it replaces, and has no effect if the head has changed meanwhile. If the
  *    move discards blocks, each member logs them and tells its supervisor when it applies the entry (report_move.c),
- *    unless the entry predates the member's start or its membership.
+ *    unless the entry predates the member's start or its membership. If the new head is on another branch, the member
+ *    then looks for the fork point (fork_search.h).
  *
  * An operator's adopt-head (adopt_head.c) uses the same kind of entry, but needs no evidence from a quorum
  * (validate_head_move.h). cost_request.c computes what it would discard. After node_wire(), only the files of this
@@ -22,6 +23,7 @@
 #define OC_CONSENSUS_REWIND_REWIND_H
 
 #include "consensus/core/log_wait.h"
+#include "consensus/rewind/fork_search.h"
 #include "consensus/rewind/update_advice.h"
 #include "consensus/rules/safe_mark.h"
 #include "consensus/rules/undo_rewind.h"
@@ -57,6 +59,7 @@ struct rewind {
     struct chain_id chain;            /* The chain IDs and the genesis hash of the cluster's chain. */
     struct advice_state recovery;
     struct prune_mark prune;
+    struct fork_search fork_search;
     struct msg_evidence_query query; /* The last query sent to healthd. */
 
     /* An operator's adopt-head, while it is in progress. */

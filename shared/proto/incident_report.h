@@ -31,10 +31,23 @@ enum leader_reason {
     LEADER_NOT_READY,     /* The detail is an enum ready_reason. */
     LEADER_FAILS_CHECK,   /* The detail is an enum health_reason. */
     LEADER_AT_SAFE_LAG,
-    LEADER_SLOW,     /* It commits blocks, but the chain falls behind (ATTEMPT_SLOW). */
-    LEADER_REJECTED, /* op-node rejects its starts, or consensus rejects its blocks (ATTEMPT_REJECTED). */
-    LEADER_DERIVING, /* op-node builds no block while it derives a batch. */
+    LEADER_SLOW,            /* It commits blocks, but the chain falls behind (ATTEMPT_SLOW). */
+    LEADER_REJECTED,        /* op-node rejects its starts, or consensus rejects its blocks (ATTEMPT_REJECTED). */
+    LEADER_DERIVING,        /* op-node builds no block while it derives a batch. */
+    LEADER_REFUSES_COMMITS, /* The detail is an enum commit_refusal. */
     LEADER_REASON_COUNT
+};
+
+/* Why a conductor turns its op-node's commits away, whatever the state of the chain is. */
+enum commit_refusal {
+    COMMIT_REFUSAL_NONE,
+    COMMIT_REFUSAL_UNREADABLE,
+    COMMIT_REFUSAL_TOO_LARGE,
+    COMMIT_REFUSAL_FORBIDDEN,
+    COMMIT_REFUSAL_FUTURE,
+    COMMIT_REFUSAL_LEVEL,
+    COMMIT_REFUSAL_OVERLOAD,
+    COMMIT_REFUSAL_COUNT
 };
 
 struct leader_state {
@@ -48,6 +61,9 @@ enum stall_basis {
     STALL_BASIS_TIMESTAMP, /* It has only the block's timestamp. */
     STALL_BASIS_SEEN,      /* It or another member saw the commit. */
 };
+
+/* The `code` of a stall's event. A stall of unknown length has a guess, which may be shorter than two block times. */
+enum stall_length { STALL_LENGTH_SEEN, STALL_LENGTH_ESTIMATED, STALL_LENGTH_UNKNOWN };
 
 struct incident_report {
     /* The sender's struct stall (supervisor/conductor/incident/stall.h). A member that has restarted learns from it how

@@ -104,7 +104,7 @@ struct msg_permit {
 enum head_event {
     HEAD_CONFLICT, /* A payload was rejected, because op-node has left the committed chain. */
     HEAD_AHEAD,    /* A payload was rejected, because op-node is ahead of the consensus head. */
-    HEAD_ADOPTED,  /* The leader adopted a head that a quorum reports. */
+    HEAD_ADOPTED,  /* The leader has proposed to adopt a head that a quorum reports. */
     HEAD_REWOUND,  /* Committed blocks were discarded. Every member reports this event. */
     HEAD_ADVANCED, /* An adoption, by a quorum or by an operator, has taken effect without discarding a block. */
 };
@@ -113,8 +113,8 @@ enum head_event {
  * by an adoption or a rewind. */
 struct msg_head_event {
     uint64_t term;
-    /* For HEAD_CONFLICT, the rejected payload's number. For HEAD_REWOUND, the lowest block that is certain to be
-     * discarded. Otherwise the number of `head`. */
+    /* For HEAD_CONFLICT, the rejected payload's number. For a move, the lowest block that is certain to be
+     * discarded, or the one after `head`. Otherwise the number of `head`. */
     uint64_t from_number;
     uint32_t kind;         /* An enum head_event. */
     uint32_t reason;       /* For HEAD_REWOUND, an enum rewind_reason. */
@@ -123,7 +123,10 @@ struct msg_head_event {
     /* For HEAD_REWOUND, the first discarded block and its L1 origin, or all zero if unknown. */
     struct block_id first, lost_l1;
     uint64_t acknowledged_count; /* For HEAD_REWOUND, how many discarded blocks may have been acknowledged. */
-    /* For HEAD_REWOUND and HEAD_ADOPTED, the evidence. Its kind is EVIDENCE_NONE if the log entry stores none. */
+    uint64_t uncertain_count;    /* So many blocks below `from_number` may be discarded too (fork_search.h). */
+    uint64_t log_index;          /* For HEAD_REWOUND and HEAD_ADVANCED, the entry that has moved the head. */
+    uint64_t is_past;            /* The move is only to be recorded, because it has not happened just now. */
+    /* For HEAD_REWOUND and HEAD_ADVANCED, the evidence. Its kind is EVIDENCE_NONE if the log entry stores none. */
     struct evidence evidence;
     char attesting_voters[TEXT_SIZE]; /* The names of the attesting voters, separated by commas. */
 };

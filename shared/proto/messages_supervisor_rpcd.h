@@ -58,6 +58,10 @@ struct msg_note {
     char command[COMMAND_SIZE];
 };
 
+struct msg_commit_refused {
+    uint64_t refusal; /* An enum commit_refusal. */
+};
+
 struct msg_miner_answer {
     int64_t error; /* The JSON-RPC error code if op-batcher exits on it, and otherwise 0. */
 };

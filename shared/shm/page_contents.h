@@ -3,6 +3,7 @@
 #ifndef OC_SHARED_SHM_PAGE_CONTENTS_H
 #define OC_SHARED_SHM_PAGE_CONTENTS_H
 
+#include "shared/proto/head_run.h"
 #include "shared/proto/messages_supervisor_healthd.h"
 #include "shared/proto/recovery.h"
 #include "shared/proto/status_report.h"
@@ -96,6 +97,7 @@ struct page_consensus {
     uint64_t burst_ms;
     /* The last term in which a block was built, and the number of that term's first block. Both are 0 if unknown. */
     uint64_t built_term, built_first;
+    struct head_runs head_runs;
     uint64_t commits_total;
     uint64_t commits_failed_total;
     uint64_t future_blocks_total; /* The commits that were rejected for a timestamp ahead of the quorum's clocks. */

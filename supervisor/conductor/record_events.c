@@ -351,17 +351,21 @@ static void add_evidence(struct event_record *r, const struct msg_head_event *m)
 void events_note_head(struct conductor *c, const struct msg_head_event *m)
 {
     static const char *const names[] = {
-        [HEAD_CONFLICT] = "left", [HEAD_AHEAD] = "ahead", [HEAD_ADOPTED] = "adopted", [HEAD_REWOUND] = "rewound"};
+        [HEAD_CONFLICT] = "left", [HEAD_AHEAD] = "ahead", [HEAD_REWOUND] = "rewound", [HEAD_ADVANCED] = "adopted"};
     char text[TEXT_SIZE];
 
-    if (m->kind >= sizeof names / sizeof names[0])
+    /* A proposed adoption may never take effect, and the cluster's first head replaces nothing. */
+    if (m->kind >= sizeof names / sizeof names[0] || m->kind == HEAD_ADOPTED ||
+        (m->kind == HEAD_ADVANCED && m->log_index == 0))
         return;
-    snprintf(text, sizeof text, "consensus head %" PRIu64 ", from %" PRIu64, m->head.number, m->from_number);
-    const bool is_unpublished = m->kind == HEAD_REWOUND && m->acknowledged_count == 0;
+    snprintf(text, sizeof text, "consensus head %" PRIu64 ", from %" PRIu64 "%s", m->head.number, m->from_number,
+             m->uncertain_count != 0 ? " or earlier" : "");
+    const bool is_unpublished = m->kind == HEAD_REWOUND && m->acknowledged_count + m->uncertain_count == 0;
     struct event_record r = event_record_make(RECORDED_HEAD, is_unpublished ? "withdrawn" : names[m->kind], text);
     r.head = m->block;
+    r.evidence.log_index = m->log_index;
     if (m->kind == HEAD_REWOUND) {
-        r.count = m->from_number;
+        r.count = m->from_number - m->uncertain_count;
         r.last_number = is_unpublished ? m->head.number : m->from_number + m->acknowledged_count - 1;
     }
     if (m->evidence.kind != EVIDENCE_NONE)

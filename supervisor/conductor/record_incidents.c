@@ -32,6 +32,24 @@ struct cause incidents_find_election_cause(const struct conductor *c)
     return cause;
 }
 
+void incidents_note_refusal(struct conductor *c, uint64_t refusal)
+{
+    c->incidents.refusal = refusal < COMMIT_REFUSAL_COUNT ? (enum commit_refusal)refusal : COMMIT_REFUSAL_NONE;
+    c->incidents.refused_ms = now_ms(&c->facts);
+}
+
+/* Returns why the leader has turned a commit away since the last block, or all zero. */
+static struct leader_state find_refusal(const struct conductor *c, const struct incident_report *leader)
+{
+    const struct incidents *own = &c->incidents;
+    if (cluster_is_led_here(&c->facts.cluster) && own->refused_ms > own->stall.changed_ms)
+        return (struct leader_state){LEADER_REFUSES_COMMITS, own->refusal};
+    const bool is_reported = cluster_is_led_elsewhere(&c->facts.cluster) &&
+                             leader->state.reason == LEADER_REFUSES_COMMITS &&
+                             block_id_equal(&leader->head, &own->stall.gap.head);
+    return is_reported ? leader->state : (struct leader_state){0};
+}
+
 static struct cause find_leader_fault(const struct conductor *c)
 {
     const struct facts *f = &c->facts;
@@ -42,6 +60,8 @@ static struct cause find_leader_fault(const struct conductor *c)
         hash_is_known(report->safe_head.hash) && report->safe_head.number < facts_min_safe_head(f);
     if (cause.state.reason == LEADER_REASON_NONE && is_at_safe_lag)
         cause.state.reason = LEADER_AT_SAFE_LAG;
+    if (cause.state.reason == LEADER_REASON_NONE)
+        cause.state = find_refusal(c, &report->incident);
     return cause;
 }
 
@@ -103,10 +123,14 @@ static bool lacks_quorum(const struct facts *f)
     return voters > 0 && 2 * reachable <= voters;
 }
 
-/* A witness has no op-node to tell it the block time, and assumes a long one. */
-static uint64_t find_block_time_ms(const struct facts *f)
+/* The timestamps of the committed blocks stand in until op-node has shown the block time, as after a restart. A witness
+ * has only those, and assumes a long block time until then. */
+static uint64_t find_block_time_ms(const struct conductor *c)
 {
-    return f->opts->raft_witness ? LIMIT_NO_BLOCK_MS / 2 : facts_intervals(f).block_ms;
+    const struct facts *f = &c->facts;
+    const uint64_t logged_ms = c->incidents.block_time.ms;
+    const uint64_t assumed_ms = f->opts->raft_witness ? LIMIT_NO_BLOCK_MS / 2 : facts_intervals(f).block_ms;
+    return logged_ms == 0 || block_time_is_measured(&f->node.block_time) ? assumed_ms : logged_ms;
 }
 
 /* op-node's head may be a few blocks away from that block. */
@@ -114,7 +138,7 @@ uint64_t incidents_find_block_age_ms(const struct conductor *c, uint64_t number)
 {
     const struct facts *f = &c->facts;
     const struct msg_health *h = &f->node.health;
-    const uint64_t own = h->unsafe_head.number, block_time_ms = find_block_time_ms(f);
+    const uint64_t own = h->unsafe_head.number, block_time_ms = find_block_time_ms(c);
     if (own == 0 || own > f->cluster.view.head.number || h->unsafe_timestamp == 0)
         return 0;
     const uint64_t block_ms = h->unsafe_timestamp * 1000 + saturating_sub(number, own) * block_time_ms -
@@ -130,25 +154,39 @@ static bool is_halted(const struct facts *f)
            pause_watch_sees_halt(&f->pause_watch) || facts_is_shadowing(f);
 }
 
+/* A majority outvotes one wrong clock. Of two clocks that disagree, the later one makes no stall look shorter. */
+static void read_clocks(const struct facts *f, struct stall_input *in)
+{
+    const uint64_t known_ms = clock_check_cluster_time_ms(&f->clock, f->now_ns), median_ms = facts_cluster_wall_ms(f);
+    const bool has_peer = cluster_next_reporting(&f->cluster, NULL) != NULL;
+    const bool is_alone = cluster_next_other(&f->cluster, NULL) == NULL;
+    in->is_wall_confirmed = true;
+    if (clock_check_knows_time(&f->clock)) {
+        in->wall_ms = (int64_t)median_ms;
+    } else if (known_ms != 0) {
+        in->wall_ms = (int64_t)known_ms;
+    } else {
+        in->wall_ms = (int64_t)max_u64(f->wall_ms, median_ms);
+        in->is_wall_confirmed = is_alone || (has_peer && !f->clock.is_wrong);
+    }
+}
+
 static struct stall_input gather_input(const struct conductor *c)
 {
     const struct facts *f = &c->facts;
     const struct known_cluster *k = &f->cluster;
     const struct msg_status_report *leader = find_report(c, k->last.leader_id);
-    const uint64_t block_time_ms = find_block_time_ms(f), changed_ms = k->view.head_changed_ms;
+    const struct msg_health *h = &f->node.health;
     const bool is_paused = cluster_is_led_here(k) ? facts_is_paused(f) : leader->paused != 0;
     const uint64_t pause_state = cluster_is_led_here(k) ? facts_pause_state(f) : leader->pause_state;
-    /* The role and the count of commits come from the same copy of the consensus page as the head, because they decide
-     * who built that head. */
-    return (struct stall_input){
+    struct stall_input in = {
         .now_ms = now_ms(f),
-        .block_time_ms = (int64_t)block_time_ms,
+        .block_time_ms = (int64_t)find_block_time_ms(c),
         .is_consensus_up = k->is_up,
-        .head = k->view.head_valid ? k->view.head : c->incidents.stall.gap.head,
-        .head_changed_ms = changed_ms != 0 && changed_ms <= f->now_ns / MS_NS ? (int64_t)changed_ms : now_ms(f),
-        .head_age_ms = (int64_t)incidents_find_block_age_ms(c, k->view.head.number),
+        .node_number = h->node_reachable != 0 ? h->unsafe_head.number : 0,
+        .node_timestamp = h->node_reachable != 0 ? h->unsafe_timestamp : 0,
+        .node_ms = (int64_t)(h->status_ns / MS_NS),
         .term = k->view.term,
-        .commits = k->view_valid ? k->view.commits_total : c->incidents.stall.commits,
         .knows_leader = k->last.leader_id[0] != '\0',
         .is_elected = k->view.state == RAFT_ROLE_LEADER,
         .is_leader = k->view.leader_ready != 0 && cluster_is_led_here(k),
@@ -159,6 +197,8 @@ static struct stall_input gather_input(const struct conductor *c)
         .election = incidents_find_election_cause(c),
         .leader = find_stall_cause(c),
     };
+    read_clocks(f, &in);
+    return in;
 }
 
 /* ---- the exchange with other members ---- */
@@ -213,6 +253,22 @@ void incidents_stamp_report(const struct conductor *c, struct incident_report *r
 
 /* ---- events, log lines and metrics ---- */
 
+static void set_length(struct event_record *r, const struct facts *f, const struct gap *gap, int64_t length_ms)
+{
+    r->code = gap->basis == STALL_BASIS_TIMESTAMP ? STALL_LENGTH_ESTIMATED : STALL_LENGTH_SEEN;
+    r->head = gap->head;
+    if (length_ms <= 0)
+        return;
+    if (gap->is_unmeasured) {
+        const size_t len = strlen(r->text);
+        r->code = STALL_LENGTH_UNKNOWN;
+        snprintf(r->text + len, sizeof r->text - len, ". The length is a guess, because no clock was confirmed");
+    }
+    r->duration_us = (uint64_t)length_ms * 1000;
+    /* A supervisor that is suspended right after the gap notices its end much later. */
+    r->wall_ms = f->wall_ms - (uint64_t)(now_ms(f) - gap->since_ms - length_ms);
+}
+
 static struct event_record make_gap_event(const struct facts *f, enum event_kind kind, const char *subject,
                                           const struct gap *gap, int64_t length_ms)
 {
@@ -226,13 +282,7 @@ static struct event_record make_gap_event(const struct facts *f, enum event_kind
 
     struct event_record r = event_record_make(kind, subject, text);
     event_copy_text(r.detail, sizeof r.detail, gap->lacked_quorum ? "quorum_lost" : cause_name(&gap->cause));
-    r.code = gap->basis == STALL_BASIS_TIMESTAMP;
-    r.head = gap->head;
-    if (length_ms <= 0)
-        return r;
-    r.duration_us = (uint64_t)length_ms * 1000;
-    /* A supervisor that is suspended right after the gap notices its end much later. */
-    r.wall_ms = f->wall_ms - (uint64_t)(now_ms(f) - gap->since_ms - length_ms);
+    set_length(&r, f, gap, length_ms);
     return r;
 }
 
@@ -242,6 +292,12 @@ static void record_stall(struct conductor *c, const struct stall_result *result)
                                            [STALL_ENDED_BY_BLOCK] = "ended",
                                            [STALL_REPEATED] = "repeated",
                                            [STALL_ENDED_BY_HALT] = "halted"};
+    if (result->news == STALL_NO_NEWS)
+        return;
+    if (result->news != STALL_CONTINUES) {
+        c->status.last_stall_us = (uint64_t)result->length_ms * 1000;
+        page_histogram_add_stall(&c->status.stalls, c->status.last_stall_us);
+    }
     struct event_record r =
         make_gap_event(&c->facts, RECORDED_STALL, subjects[result->news], &result->gap, result->length_ms);
     if (result->news != STALL_REPEATED || stall_series_add(&c->incidents.series, &r, (uint64_t)now_ms(&c->facts)))
@@ -260,23 +316,17 @@ static void record_stall(struct conductor *c, const struct stall_result *result)
 
 /* A halt is no stall, and neither is the pause with which members can start. But if all members were down for an hour
  * before they started paused, users have waited for that hour, and no other record shows it. */
-static void record_whole_gap(struct conductor *c, int64_t block_time_ms)
+static void record_whole_gap(struct conductor *c)
 {
     const struct stall *s = &c->incidents.stall;
-    const bool is_seen = s->whole_gap_ms != 0;
-    const int64_t length_ms = is_seen ? s->whole_gap_ms : (int64_t)incidents_find_block_age_ms(c, s->ended.head.number);
-    if (length_ms <= 2 * block_time_ms)
-        return;
     struct event_record r = event_record_make(RECORDED_STALL, "paused", "the members were paused or down");
     event_copy_text(r.detail, sizeof r.detail, "paused");
-    r.code = !is_seen;
-    r.head = s->ended.head;
-    r.duration_us = (uint64_t)length_ms * 1000;
+    set_length(&r, &c->facts, &s->whole, s->whole_length_ms);
     events_put(c, &r);
 }
 
 /* Call this when the first block that this node has built has just become the consensus head. */
-static void record_change_of_sequencer(struct conductor *c, bool ends_stall)
+static void record_change_of_sequencer(struct conductor *c, uint64_t first_number, bool ends_stall)
 {
     const struct incidents *in = &c->incidents;
     struct gap gap = in->stall.ended;
@@ -287,7 +337,7 @@ static void record_change_of_sequencer(struct conductor *c, bool ends_stall)
         gap.cause = in->elected;
     struct event_record r = make_gap_event(&c->facts, RECORDED_SEQUENCER, in->builder.previous.name, &gap,
                                            is_measured ? in->stall.ended_length_ms : 0);
-    r.count = c->facts.cluster.view.built_first;
+    r.count = first_number;
     events_put(c, &r);
 
     const struct log_attr from = LOG_S("from", r.subject), to = LOG_S("to", in->builder.current.name),
@@ -299,34 +349,77 @@ static void record_change_of_sequencer(struct conductor *c, bool ends_stall)
         LOG_ALWAYS(LOG_WARN, "The sequencer has changed", from, to, cause, length, first);
 }
 
+static void merge_reports(struct conductor *c, const struct stall_input *in)
+{
+    for (const struct page_server *s = NULL; (s = cluster_next_reporting(&c->facts.cluster, s)) != NULL;) {
+        const struct gap other = read_report(&c->facts, s);
+        stall_merge(&c->incidents.stall, in, &other);
+    }
+}
+
+static void follow_run(struct conductor *c, const struct stall_input *in, const struct head_run *run)
+{
+    struct incidents *own = &c->incidents;
+    const char *self = c->facts.cluster.self_id;
+    /* Two blocks do not show the block time if they have one timestamp, or if a rewind lies between them. The default
+     * must then hide no stall. */
+    struct stall_input at_run = *in;
+    const struct op_node *node = &c->facts.node;
+    if (run->source == HEAD_SOURCE_OWN && own->block_time.ms + node->block_time.ms + node->health.block_time_ms == 0)
+        at_run.block_time_ms = 1000;
+    merge_reports(c, in);
+    const struct stall_result result = stall_follow_run(&own->stall, &at_run, run);
+    record_stall(c, &result);
+    if (run->source != HEAD_SOURCE_MOVE &&
+        builder_note_block(&own->builder, run->term, run->source == HEAD_SOURCE_OWN, self))
+        record_change_of_sequencer(c, run->first_number, result.news != STALL_NO_NEWS);
+    if (own->stall.whole_length_ms > 0)
+        record_whole_gap(c);
+}
+
+static void follow_page(struct conductor *c, const struct page_consensus *page)
+{
+    struct incidents *own = &c->incidents;
+    if (page->future_blocks_total > own->future_blocks_total)
+        incidents_note_refusal(c, COMMIT_REFUSAL_FUTURE);
+    own->future_blocks_total = page->future_blocks_total;
+    /* Terms and indexes start again when the node joins another cluster. */
+    if (page->head_valid && memcmp(own->cluster_id, page->cluster_id, sizeof own->cluster_id) != 0) {
+        memcpy(own->cluster_id, page->cluster_id, sizeof own->cluster_id);
+        own->stall.term = own->stall.index = 0;
+    }
+    builder_note_leader(&own->builder, page->term, page->leader_id);
+    for (const struct head_run *run = page->head_runs.at; run < page->head_runs.at + HEAD_RUNS_MAX; run++) {
+        if (!stall_is_news(&own->stall, run))
+            continue;
+        if (run->first_number > own->block_time.from_number)
+            block_time_on_head(&own->block_time, run->first_number, run->first_timestamp);
+        block_time_on_head(&own->block_time, run->last.number, run->last_timestamp);
+    }
+}
+
 void incidents_record(struct conductor *c)
 {
-    const struct facts *f = &c->facts;
-    const struct known_cluster *k = &f->cluster;
+    const struct known_cluster *k = &c->facts.cluster;
     struct stall *stall = &c->incidents.stall;
-    const struct stall_input in = gather_input(c);
-    for (const struct page_server *s = NULL; (s = cluster_next_reporting(k, s)) != NULL;) {
-        const struct gap other = read_report(f, s);
-        stall_merge(stall, &in, &other);
+    follow_page(c, &k->view);
+    struct stall_input in = gather_input(c);
+    if (cluster_is_led_here(k) && strcmp(c->incidents.last_leader, k->self_id) != 0)
+        c->incidents.elected = in.election;
+    for (const struct head_run *run = k->view.head_runs.at; run < k->view.head_runs.at + HEAD_RUNS_MAX; run++) {
+        if (!stall_is_news(stall, run))
+            continue;
+        follow_run(c, &in, run);
+        in.leader = find_stall_cause(c); /* A refusal explains only the gap in which it has happened. */
     }
+    merge_reports(c, &in);
     const struct stall_result result = stall_update(stall, &in);
+    record_stall(c, &result);
     struct event_record sum;
     if (stall_series_take_sum(&c->incidents.series, (uint64_t)in.now_ms, &sum))
         events_put(c, &sum);
-    if (result.news != STALL_NO_NEWS)
-        record_stall(c, &result);
-    if (result.news != STALL_NO_NEWS && result.news != STALL_CONTINUES) {
-        c->status.last_stall_us = (uint64_t)result.length_ms * 1000;
-        page_histogram_add_stall(&c->status.stalls, c->status.last_stall_us);
-    }
     c->status.is_stalled = stall_is_ongoing(stall, &in);
     c->status.stalled_since_ms = c->status.is_stalled != 0 ? stall->gap.since_ms : 0;
-    if (cluster_is_led_here(k) && strcmp(c->incidents.last_leader, k->self_id) != 0)
-        c->incidents.elected = in.election;
-    if (builder_update(&c->incidents.builder, k->view.term, k->view.leader_id, k->view.built_term, k->self_id))
-        record_change_of_sequencer(c, result.news == STALL_ENDED_BY_BLOCK || result.news == STALL_REPEATED);
-    if (stall->has_continued)
-        record_whole_gap(c, in.block_time_ms);
     if (cluster_is_led_here(k) || cluster_is_led_elsewhere(k))
         memcpy(c->incidents.last_leader, k->last.leader_id, sizeof c->incidents.last_leader);
 }

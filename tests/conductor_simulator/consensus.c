@@ -111,6 +111,7 @@ static void start_driver(struct host *h)
     sim_disk_recover(&h->storage.disk, &recovered, &entries);
     if (recovered.snapshot == NULL && recovered.entry_count == 0) /* as storage_recover does */
         memset(h->storage.identity.cluster_id, 0, CLUSTER_ID_BYTES);
+    n->core.startup_last_index = recovered.first_index + recovered.entry_count - 1;
     for (unsigned i = 0; i < recovered.entry_count; i++)
         n->core.has_logged_block |= entry_type(recovered.entries[i]) == ENTRY_COMMAND;
     int rc = driver_open(&options, &io, &n->core.driver);
@@ -212,12 +213,14 @@ void consensus_kill(struct host *h, bool peers_see_it)
         return;
     world_log(w, h, "consensus ends");
     truth_note_flaw(h, FLAW_CONSENSUS);
+    check_history_note_crash(h);
     h->storage.hangs_until_ms = h->storage.vote_done_ms = h->storage.flush_ms = 0;
     peer_probe_cancel(n->member_changes.probe);
     export_close(&n->exports);
     prober_close(&n->formation.prober);
     halt_superseded_close(&n->superseded);
     driver_close(n->core.driver);
+    fork_search_end(&n->rewind.fork_search);
     state_free(n->core.state);
     free(n);
     h->node = NULL;

@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-static void note_leader(struct builder *b, uint64_t term, const char *leader)
+void builder_note_leader(struct builder *b, uint64_t term, const char *leader)
 {
+    if (*leader == '\0')
+        return;
     /* Terms start again when the node joins another cluster. */
     if (term < b->leaders[0].term)
         *b = (struct builder){0};
@@ -15,11 +17,8 @@ static void note_leader(struct builder *b, uint64_t term, const char *leader)
     snprintf(b->leaders[0].name, sizeof b->leaders[0].name, "%s", leader);
 }
 
-bool builder_update(struct builder *b, uint64_t term, const char *leader, uint64_t built_term, const char *self)
+bool builder_note_block(struct builder *b, uint64_t built_term, bool is_own, const char *self)
 {
-    if (*leader != '\0')
-        note_leader(b, term, leader);
-    /* A restarted consensus worker passes through old terms while it applies its log. */
     if (built_term <= b->current.term)
         return false;
     b->previous = b->current;
@@ -27,5 +26,7 @@ bool builder_update(struct builder *b, uint64_t term, const char *leader, uint64
     for (const struct term_leader *l = b->leaders; l < b->leaders + BUILDER_TERMS; l++)
         if (l->term == built_term)
             b->current = *l;
+    if (is_own) /* The whole term may have passed between two inputs. */
+        snprintf(b->current.name, sizeof b->current.name, "%s", self);
     return strcmp(b->current.name, self) == 0 && strcmp(b->previous.name, self) != 0;
 }

@@ -23,8 +23,10 @@ struct builder {
     struct term_leader leaders[BUILDER_TERMS]; /* The last terms with a known leader, newest first. */
 };
 
-/* Notes the current term, its leader or "", and the last term in which a block was built. Returns whether the blocks
+/* Notes the current term, and its leader or "". */
+void builder_note_leader(struct builder *b, uint64_t term, const char *leader);
+/* Notes a block of `built_term`, of which `is_own` says that this node has committed it. Returns whether the blocks
  * have just changed to those of `self` from those of another or an unknown member, which b->previous then names. */
-bool builder_update(struct builder *b, uint64_t term, const char *leader, uint64_t built_term, const char *self);
+bool builder_note_block(struct builder *b, uint64_t built_term, bool is_own, const char *self);
 
 #endif

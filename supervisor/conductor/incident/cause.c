@@ -76,6 +76,20 @@ enum leader_reason cause_of_attempt(enum attempt_result result)
     }
 }
 
+static const char *describe_refusal(uint32_t refusal)
+{
+    static const char *const texts[COMMIT_REFUSAL_COUNT] = {
+        [COMMIT_REFUSAL_NONE] = "its conductor refused the commits",
+        [COMMIT_REFUSAL_UNREADABLE] = "its conductor refused the commits as unreadable",
+        [COMMIT_REFUSAL_TOO_LARGE] = "its conductor refused the commits as too large (--rpc.max-body-size)",
+        [COMMIT_REFUSAL_FORBIDDEN] = "its conductor refused the commits for a missing or wrong token",
+        [COMMIT_REFUSAL_FUTURE] = "its conductor refused blocks whose timestamps were in the future",
+        [COMMIT_REFUSAL_LEVEL] = "its conductor refused blocks whose format an older member cannot store",
+        [COMMIT_REFUSAL_OVERLOAD] = "its conductor refused the commits, because too many were waiting",
+    };
+    return texts[refusal < COMMIT_REFUSAL_COUNT ? refusal : COMMIT_REFUSAL_NONE];
+}
+
 static const char *describe_state(struct leader_state state)
 {
     switch (state.reason) {
@@ -102,6 +116,8 @@ static const char *describe_state(struct leader_state state)
             if (fatal_checks[i].check == state.detail)
                 return fatal_checks[i].text;
         return "a health check failed";
+    case LEADER_REFUSES_COMMITS:
+        return describe_refusal(state.detail);
     case LEADER_AT_SAFE_LAG:
         return "op-node had reached --sequencer.max-safe-lag";
     case LEADER_DERIVING:

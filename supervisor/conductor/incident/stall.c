@@ -40,6 +40,32 @@ static void begin_gap(struct stall *s, struct gap gap)
     s->is_announced = false;
 }
 
+/* Dates a gap whose beginning no member has seen. `timestamp_ms` belongs to the block before it, and is 0 if unknown. A
+ * block that seems to be newer than this node's knowledge of it shows that a clock is wrong. */
+static void estimate(struct gap *gap, const struct stall *s, const struct stall_input *in, int64_t timestamp_ms)
+{
+    const int64_t age_ms = in->wall_ms - timestamp_ms;
+    const bool is_plausible = timestamp_ms > 0 && age_ms < (int64_t)LIMIT_BLOCK_AGE_MS &&
+                              in->now_ms - age_ms <= s->changed_ms + (int64_t)LIMIT_CLOCK_SKEW_MS;
+    gap->basis = STALL_BASIS_TIMESTAMP;
+    gap->is_unmeasured = !is_plausible || !in->is_wall_confirmed;
+    gap->since_ms = is_plausible && in->now_ms - age_ms < s->changed_ms ? in->now_ms - age_ms : s->changed_ms;
+}
+
+/* Returns the timestamp of the last block in milliseconds, or 0. Consensus does not know that of an adopted block,
+ * which then follows from another block with this `number` and `timestamp`. */
+static int64_t find_timestamp_ms(const struct stall *s, const struct stall_input *in, uint64_t number,
+                                 uint64_t timestamp)
+{
+    const uint64_t max_s = INT64_MAX / 4000;
+    if (s->timestamp != 0)
+        return s->timestamp < max_s ? (int64_t)s->timestamp * 1000 : 0;
+    const int64_t blocks = (int64_t)(s->gap.head.number - number);
+    if (timestamp == 0 || timestamp >= max_s || blocks > INT32_MAX || blocks < INT32_MIN)
+        return 0;
+    return (int64_t)timestamp * 1000 + blocks * in->block_time_ms;
+}
+
 /* ---- the cause ---- */
 
 /* Returns whether the cause says more than that a block was overdue. */
@@ -56,7 +82,8 @@ static bool explains_stall(const struct cause *election, bool is_ongoing)
     if (election->election == ELECTION_FIRST || election->election == ELECTION_STARTUP || !is_specific(election))
         return false;
     /* A transfer that an operator requests during a stall is a reaction to that stall. */
-    const bool is_fault = reason == LEADER_NOT_READY || reason == LEADER_FAILS_CHECK || reason == LEADER_REJECTED;
+    const bool is_fault = reason == LEADER_NOT_READY || reason == LEADER_FAILS_CHECK || reason == LEADER_REJECTED ||
+                          reason == LEADER_REFUSES_COMMITS;
     return !is_ongoing || is_fault || election->election != ELECTION_TRANSFER;
 }
 
@@ -66,6 +93,9 @@ static bool explains_stall(const struct cause *election, bool is_ongoing)
 static void find_cause(struct stall *s, const struct stall_input *in)
 {
     struct cause *cause = &s->gap.cause;
+    if (!in->is_consensus_up || in->now_ms > s->updated_ms + (int64_t)LIMIT_SUSPENSION_MS)
+        s->is_blind = true;
+    s->updated_ms = in->now_ms;
     /* After a halt, several leaders can fail before the gap counts as a stall. The first of them is its cause. */
     const bool is_ongoing =
         is_stall_at(&s->gap, in, in->now_ms + (s->gap.follows_halt ? (int64_t)LIMIT_NO_BLOCK_MS : 0));
@@ -94,11 +124,11 @@ static void find_cause(struct stall *s, const struct stall_input *in)
 }
 
 /* Returns whether the other member lacks only the block that was in flight when the quorum was lost. This node has
- * restarted since, and its election has committed that block. The other member will take the block for a new one. */
+ * restarted since, and its election has committed that block. */
 static bool lacks_block_in_flight(const struct stall *s, const struct stall_input *in, const struct gap *other)
 {
-    return in->is_elected && in->commits == s->commits && s->gap.basis < other->basis && other->lacked_quorum &&
-           other->head.number + 1 == in->head.number;
+    return in->is_elected && s->gap.basis < other->basis && other->basis == STALL_BASIS_SEEN && other->lacked_quorum &&
+           other->head.number + 1 == s->gap.head.number;
 }
 
 /* Returns whether the other member knows what went wrong before the cause that this node has found. A leader's reason
@@ -111,23 +141,31 @@ static bool is_earlier_cause(const struct stall *s, const struct cause *other)
            strcmp(other->leader, s->block_leader) == 0;
 }
 
+static void take_gap(struct stall *s, const struct gap *other)
+{
+    const struct block_id head = s->gap.head;
+    if (!s->gap.follows_halt)
+        s->before_halt = s->gap;
+    s->gap = *other;
+    s->gap.head = head;
+    s->is_blind = true;
+}
+
 void stall_merge(struct stall *s, const struct stall_input *in, const struct gap *other)
 {
     struct gap *gap = &s->gap;
     if (!in->is_halted && lacks_block_in_flight(s, in, other)) {
-        *gap = *other;
-        gap->head = in->head;
-        s->is_blind = true;
+        take_gap(s, other);
         return;
     }
     if (in->is_halted || other->basis == STALL_BASIS_NONE || other->basis < gap->basis ||
         !block_id_equal(&other->head, &gap->head))
         return;
-    /* Members normally learn of a commit within one heartbeat of each other. */
-    if (other->basis > gap->basis || other->since_ms + (int64_t)LIMIT_RESPONSE_MS < gap->since_ms) {
-        *gap = *other;
-        s->is_blind = true;
-    }
+    /* Members normally learn of a commit within one heartbeat of each other. An estimate is not taken over twice,
+     * because this node renews it by itself. */
+    const bool is_older = other->since_ms + (int64_t)LIMIT_RESPONSE_MS < gap->since_ms;
+    if (other->basis > gap->basis || (other->basis == STALL_BASIS_SEEN && is_older))
+        take_gap(s, other);
     if (is_earlier_cause(s, &other->cause))
         gap->cause = other->cause;
     if (!s->is_blind)
@@ -139,58 +177,142 @@ void stall_merge(struct stall *s, const struct stall_input *in, const struct gap
 
 /* ---- the consensus head ---- */
 
-static struct stall_result follow_head(struct stall *s, const struct stall_input *in)
+static bool is_later(const struct stall *s, uint64_t term, uint64_t index)
 {
-    const struct gap before = s->gap;
-    const bool was_announced = s->is_announced;
-    const bool is_own = in->commits > s->commits || (in->is_leader && s->ready_term == in->term);
-    /* A restarted consensus worker passes through old heads while it applies its log. */
-    const bool has_applied_log =
-        in->is_leader || (in->knows_leader && in->now_ms > s->leaderless_ms + (int64_t)LIMIT_RESPONSE_MS);
-    const bool is_lower = in->head.number < before.head.number;
-    if (block_id_equal(&in->head, &before.head) || (is_lower && !has_applied_log))
-        return (struct stall_result){0};
+    return term != s->term ? term > s->term : index > s->index;
+}
 
-    /* A rewind does not end a stall. Nor does the block that was in flight when the quorum was lost: the next leader
-     * commits it, but its op-node may be far from building another. */
-    const bool is_inherited = in->is_elected && !is_own;
-    const bool was_overdue = is_stall_at(&before, in, in->now_ms - in->block_time_ms);
-    const bool follows_failure = is_inherited && in->election.election != ELECTION_TRANSFER;
-    const bool was_in_flight = follows_failure && (before.lacked_quorum || was_overdue);
-    if (is_lower || was_in_flight) {
-        s->gap.head = in->head;
-        s->is_announced = false;
-        return (struct stall_result){0};
-    }
+/* A restarted consensus worker passes through old heads while it applies its log. */
+bool stall_is_news(const struct stall *s, const struct head_run *run)
+{
+    return run->source != HEAD_SOURCE_NONE && is_later(s, run->term, run->last_index);
+}
 
-    const bool is_seen = is_own || before.basis == STALL_BASIS_SEEN || (has_applied_log && !is_inherited);
-    /* A follower may learn of its leader's last commit only through its own election. That block most likely came on
-     * time, so the gap is counted from then. */
-    const int64_t expected_ms = before.since_ms + in->block_time_ms;
-    const bool is_learned_late = follows_failure && before.basis == STALL_BASIS_SEEN && !before.follows_halt &&
-                                 in->head.number == before.head.number + 1 && expected_ms < in->head_changed_ms;
-    begin_gap(s, (struct gap){.head = in->head,
-                              .since_ms = is_learned_late ? expected_ms : in->head_changed_ms,
-                              .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
-    if (!is_inherited)
-        s->block_term = in->term;
-    memcpy(s->block_leader, in->leader.leader, sizeof s->block_leader);
-    /* A sequencer that catches up commits several blocks between two inputs. Only the time of the last is known, and
-     * the first came soon after the previous input. */
-    const int64_t ended_ms = in->head.number > before.head.number + 1 ? s->updated_ms : in->head_changed_ms;
-    s->ended = before;
-    s->ended_length_ms = ended_ms - before.since_ms;
-    s->has_continued = is_own && before.follows_halt && before.head.number != 0;
-    s->whole_gap_ms = s->block_ms != 0 ? ended_ms - s->block_ms : 0;
-    s->block_ms = is_own || (has_applied_log && !is_inherited) ? in->head_changed_ms : 0;
-    if (!is_own || !is_stall_at(&before, in, ended_ms))
+static struct stall_result end_stall(struct stall *s, const struct stall_input *in, const struct gap *gap,
+                                     int64_t ended_ms)
+{
+    if (!gap->is_unmeasured && !is_stall_at(gap, in, ended_ms))
         return (struct stall_result){0};
-    if (!was_announced && is_repetition(s, in, ended_ms - before.since_ms))
-        return make_result(STALL_REPEATED, &before, ended_ms);
-    s->reported_length_ms = ended_ms - before.since_ms;
+    if (!s->is_announced && is_repetition(s, in, ended_ms - gap->since_ms))
+        return make_result(STALL_REPEATED, gap, ended_ms);
+    s->reported_length_ms = ended_ms - gap->since_ms;
     s->reported_at_ms = in->now_ms;
     s->reported_term = in->term;
-    return make_result(STALL_ENDED_BY_BLOCK, &before, ended_ms);
+    return make_result(STALL_ENDED_BY_BLOCK, gap, ended_ms);
+}
+
+/* The cause stays, because the cluster is still waiting for a block of its own. */
+static void skip_to(struct stall *s, const struct block_id *head, uint64_t at_ms)
+{
+    s->gap = (struct gap){.head = *head, .lacked_quorum = s->gap.lacked_quorum, .cause = s->gap.cause};
+    s->gap.since_ms = s->changed_ms = (int64_t)at_ms;
+    s->timestamp = 0;
+}
+
+static struct stall_result follow_move(struct stall *s, const struct stall_input *in, const struct head_run *run)
+{
+    struct stall_result result = {0};
+    if (run->last.number <= s->gap.head.number) { /* A rewind does not end a stall. */
+        s->gap.head = run->last;
+        s->is_announced = false;
+        return result;
+    }
+    if (in->is_leader && s->has_outside_blocks && s->gap.basis == STALL_BASIS_SEEN) {
+        s->gap.basis = STALL_BASIS_TIMESTAMP; /* Its end is only as exact as the health checks. */
+        result = end_stall(s, in, &s->gap, s->quiet_ms);
+    }
+    skip_to(s, &run->last, run->last_ms);
+    return result;
+}
+
+static void note_blocks(struct stall *s, const struct stall_input *in, const struct head_run *run, struct gap gap)
+{
+    gap.head = run->last;
+    begin_gap(s, gap);
+    s->block_term = run->term;
+    memcpy(s->block_leader, in->leader.leader, sizeof s->block_leader);
+}
+
+/* Follows blocks that this node has learned of at an unknown delay. Most often that is the last block of the previous
+ * leader, which this node or another has committed through its election. */
+static void follow_old_blocks(struct stall *s, const struct stall_input *in, const struct head_run *run)
+{
+    const struct gap before = s->gap;
+    const int64_t at_ms = (int64_t)run->last_ms, expected_ms = before.since_ms + in->block_time_ms;
+    const bool was_seen = before.basis == STALL_BASIS_SEEN;
+    /* A leader commits its last block before it transfers leadership, and has then reported the gap itself. */
+    const bool follows_transfer =
+        in->is_elected && in->election.election == ELECTION_TRANSFER && run->term + 1 == in->term;
+    const bool may_be_in_flight = in->is_elected && !follows_transfer && run->last.number <= before.head.number + 1;
+    const bool was_overdue = is_stall_at(&before, in, at_ms - in->block_time_ms);
+    /* The block that was in flight when the quorum was lost does not end a stall: the next leader commits it, but its
+     * op-node may be far from building another. */
+    if (may_be_in_flight && was_seen && (before.lacked_quorum || was_overdue || before.follows_halt)) {
+        s->gap.head = run->last;
+        s->is_announced = false;
+        return;
+    }
+    /* Otherwise such a block most likely came on time. */
+    const bool is_timely = !before.follows_halt && at_ms >= before.since_ms && !is_stall_at(&before, in, at_ms);
+    const bool is_seen = was_seen && (may_be_in_flight || is_timely || (follows_transfer && !in->is_halted));
+    s->ended = before;
+    s->ended_length_ms = at_ms - before.since_ms;
+    note_blocks(s, in, run,
+                (struct gap){.since_ms = is_seen && may_be_in_flight && expected_ms < at_ms ? expected_ms : at_ms,
+                             .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
+}
+
+/* Measures the gap before the first block of a run that this node has built. */
+static struct stall_result follow_own_block(struct stall *s, const struct stall_input *in, const struct head_run *run)
+{
+    const int64_t at_ms = (int64_t)run->first_ms;
+    if (s->gap.head.number == 0)
+        return (struct stall_result){0};
+    /* The log drops its blocks while the Go op-conductor is in charge, and then continues with any block. */
+    if (run->first_number > s->gap.head.number + 1)
+        skip_to(s, &(struct block_id){.number = run->first_number - 1}, run->first_ms);
+    const int64_t timestamp_ms = find_timestamp_ms(s, in, run->first_number, run->first_timestamp);
+    if (s->gap.basis != STALL_BASIS_SEEN)
+        estimate(&s->gap, s, in, timestamp_ms);
+    if (s->gap.follows_halt) {
+        s->whole = s->before_halt;
+        s->whole.head = s->gap.head;
+        if (s->whole.basis != STALL_BASIS_SEEN)
+            estimate(&s->whole, s, in, timestamp_ms);
+        if (s->whole.is_unmeasured || is_stall_at(&s->whole, in, at_ms))
+            s->whole_length_ms = at_ms - s->whole.since_ms;
+    }
+    return end_stall(s, in, &s->gap, at_ms);
+}
+
+struct stall_result stall_follow_run(struct stall *s, const struct stall_input *in, const struct head_run *run)
+{
+    const bool is_new_run = is_later(s, run->term, run->first_index);
+    struct stall_result result = {0};
+    s->term = run->term;
+    s->index = run->last_index;
+    s->whole_length_ms = 0;
+    /* A short stall can begin and end between two inputs, so it needs its cause before it ends. */
+    find_cause(s, in);
+    if (block_id_equal(&run->last, &s->gap.head)) /* A snapshot has replaced the log. */
+        return result;
+    if (run->source == HEAD_SOURCE_MOVE) {
+        result = follow_move(s, in, run);
+    } else if (run->source == HEAD_SOURCE_OLD) {
+        follow_old_blocks(s, in, run);
+    } else {
+        if (is_new_run && run->source == HEAD_SOURCE_OWN)
+            result = follow_own_block(s, in, run);
+        s->ended = s->gap;
+        s->ended_length_ms = (int64_t)run->first_ms - s->gap.since_ms;
+        note_blocks(s, in, run, (struct gap){.since_ms = (int64_t)run->last_ms, .basis = STALL_BASIS_SEEN});
+    }
+    if (run->source != HEAD_SOURCE_MOVE) {
+        s->changed_ms = (int64_t)run->last_ms;
+        s->timestamp = run->last_timestamp;
+    }
+    s->has_outside_blocks = false;
+    return result;
 }
 
 /* ---- halts ---- */
@@ -200,6 +322,8 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
     struct stall_result result = {0};
     if (in->is_leader && stall_is_ongoing(s, in))
         result = make_result(STALL_ENDED_BY_HALT, &s->gap, in->now_ms);
+    if (!s->gap.follows_halt)
+        s->before_halt = s->gap;
     begin_gap(
         s, (struct gap){.head = s->gap.head, .since_ms = in->now_ms, .basis = STALL_BASIS_SEEN, .follows_halt = true});
     s->block_term = in->term; /* An election before or during the halt explains nothing that follows it. */
@@ -207,15 +331,20 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
     return result;
 }
 
-static struct stall_result follow_gap(struct stall *s, const struct stall_input *in)
+struct stall_result stall_update(struct stall *s, const struct stall_input *in)
 {
+    if (in->node_number == s->gap.head.number)
+        s->quiet_ms = in->node_ms;
+    if (in->node_number != 0)
+        s->has_outside_blocks = in->node_number > s->gap.head.number;
+    find_cause(s, in);
     if (in->is_halted || (in->awaits_resume && !is_stall_at(&s->gap, in, in->now_ms)))
         return follow_halt(s, in);
-    if (s->gap.basis == STALL_BASIS_NONE && in->is_leader && in->head_age_ms > 0) {
-        s->gap.basis = STALL_BASIS_TIMESTAMP;
-        s->gap.since_ms = in->now_ms - in->head_age_ms;
-    }
-    find_cause(s, in);
+    /* A follower may be far behind, so it waits for its leader's estimate. The estimate is renewed, because the other
+     * members' clocks become known only one by one. */
+    const int64_t timestamp_ms = find_timestamp_ms(s, in, in->node_number, in->node_timestamp);
+    if (timestamp_ms != 0 && (s->gap.basis == STALL_BASIS_NONE ? in->is_leader : s->gap.basis != STALL_BASIS_SEEN))
+        estimate(&s->gap, s, in, timestamp_ms);
     /* This does not wait for a stall, because a witness does not know the block time. */
     if (in->lacks_quorum)
         s->gap.lacked_quorum = true;
@@ -223,27 +352,10 @@ static struct stall_result follow_gap(struct stall *s, const struct stall_input 
     /* A follower leaves the report to its leader. The delay keeps an ordinary failover to one report, and is long
      * enough to tell whether a quorum is reachable. */
     const bool is_lasting = is_stall_at(&s->gap, in, in->now_ms - in->halt_notice_ms - (int64_t)LIMIT_UNREACHABLE_MS);
-    const bool may_report = in->is_leader || !in->knows_leader;
+    /* If op-node keeps getting blocks, this node is cut off, or a sequencer runs under an override. */
+    const bool may_report = (in->is_leader || !in->knows_leader) && in->node_number <= s->gap.head.number + 1;
     if (s->is_announced || !is_lasting || !may_report || is_repetition(s, in, in->now_ms - s->gap.since_ms))
         return (struct stall_result){0};
     s->is_announced = true;
     return make_result(STALL_CONTINUES, &s->gap, in->now_ms);
-}
-
-struct stall_result stall_update(struct stall *s, const struct stall_input *in)
-{
-    if (!in->is_consensus_up || in->now_ms > s->updated_ms + (int64_t)LIMIT_SUSPENSION_MS)
-        s->is_blind = true;
-    if (!in->knows_leader)
-        s->leaderless_ms = in->now_ms;
-    s->has_continued = false;
-    /* A short stall can begin and end between two inputs, so it needs its cause before follow_head() ends it. */
-    find_cause(s, in);
-    struct stall_result result = follow_head(s, in);
-    if (result.news == STALL_NO_NEWS)
-        result = follow_gap(s, in);
-    s->updated_ms = in->now_ms;
-    s->commits = in->commits;
-    s->ready_term = in->is_leader ? in->term : 0;
-    return result;
 }

@@ -7,10 +7,16 @@
  *
  * The builder may have restarted, or have been suspended, during the stall. Members therefore exchange their
  * measurements (stall_merge). No member can have seen a block before it was committed, so the greatest age is the best
- * one. If all members have restarted, the leader falls back on the block's timestamp. */
+ * one. A member claims to have seen a commit only if consensus vouches for its time (head_run.h). If none has, the
+ * leader falls back on the block's timestamp, and if the clocks do not allow that, it reports a stall of unknown
+ * length.
+ *
+ * Adopted blocks were built somewhere else, at times that no member has seen. The gap after them is therefore counted
+ * from the timestamp of the last one, and the gap before them only as far as op-node has shown it. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_INCIDENT_STALL_H
 #define OC_SUPERVISOR_CONDUCTOR_INCIDENT_STALL_H
 
+#include "shared/proto/head_run.h"
 #include "supervisor/conductor/incident/cause.h"
 
 /* The time since the last block, whether or not it is a stall yet. */
@@ -19,6 +25,7 @@ struct gap {
     /* The monotonic time of the last block, or of the end of a halt. It is negative if that was before the boot. */
     int64_t since_ms;
     enum stall_basis basis;
+    bool is_unmeasured; /* since_ms is a guess, because neither a member nor the clocks can tell. */
     bool follows_halt;
     bool lacked_quorum;
     struct cause cause;
@@ -26,36 +33,37 @@ struct gap {
 
 struct stall {
     struct gap gap;
-    struct gap ended; /* The gap before the last block, and its length. */
+    struct gap before_halt; /* If the gap follows a halt or pause, what it was until then. */
+    struct gap ended;       /* The gap before the newest run of blocks, and its length. */
     int64_t ended_length_ms;
-    /* When the last block was committed, or 0 if this node has not seen that. Unlike gap.since_ms, it outlasts a halt.
-     */
-    int64_t block_ms;
-    /* This node has just built the first block after a halt or pause, and the whole time since the previous block, or
-     * 0 if it has not seen that block. Both hold only until the next stall_update(). */
-    bool has_continued;
-    int64_t whole_gap_ms;
-    bool is_blind;       /* This node has missed part of the gap, so it takes the cause from the other members. */
-    bool is_announced;   /* STALL_CONTINUES was returned for this head. */
-    uint64_t block_term; /* The term of the leader that built the last block. */
+    /* If the last stall_follow_run() has shown this node's first block after a halt or pause, the whole gap since the
+     * previous block. Its length is 0 otherwise, or if it was too short for a stall. */
+    struct gap whole;
+    int64_t whole_length_ms;
+    uint64_t term, index;    /* The last log entry that has changed the head. */
+    int64_t changed_ms;      /* When this node learned of the last block, which cannot be newer than that. */
+    uint64_t timestamp;      /* The timestamp of that block, or 0. */
+    int64_t quiet_ms;        /* The last time at which op-node had nothing newer either. */
+    bool has_outside_blocks; /* op-node has newer blocks now. */
+    bool is_blind;           /* This node has missed part of the gap, so it takes the cause from the other members. */
+    bool is_announced;       /* STALL_CONTINUES was returned for this head. */
+    uint64_t block_term;     /* The term of the leader that built the last block. */
     char block_leader[SERVER_ID_SIZE]; /* The leader under which the gap began, or empty. */
-    int64_t leaderless_ms;             /* The last time at which no leader was known. */
     /* The last stall that was returned with STALL_ENDED_BY_BLOCK. */
     int64_t reported_length_ms, reported_at_ms;
     uint64_t reported_term;
-    /* The previous input. */
-    int64_t updated_ms;
-    uint64_t commits, ready_term;
+    int64_t updated_ms; /* The time of the previous input. */
 };
 
 struct stall_input {
     int64_t now_ms, block_time_ms;
+    int64_t wall_ms; /* The time of a majority. If there is none, the latest time that a member has. */
+    bool is_wall_confirmed;
     bool is_consensus_up;
-    struct block_id head;    /* The consensus head, or all zero. */
-    int64_t head_changed_ms; /* When it changed. */
-    int64_t head_age_ms;     /* Its age according to its timestamp, or 0 if that is unknown. */
+    /* op-node's unsafe head, or 0, with its timestamp and the time at which op-node had it. */
+    uint64_t node_number, node_timestamp;
+    int64_t node_ms;
     uint64_t term;
-    uint64_t commits; /* The number of this node's successful commits. */
     bool knows_leader;
     bool is_elected; /* This node is the Raft leader, but may not have applied its log yet. */
     bool is_leader;  /* This node leads, and has applied its log. */
@@ -72,7 +80,7 @@ struct stall_input {
 enum stall_news {
     STALL_NO_NEWS,
     STALL_CONTINUES,      /* A stall has lasted long enough to be reported before its end. */
-    STALL_ENDED_BY_BLOCK, /* This node has committed or adopted a block. */
+    STALL_ENDED_BY_BLOCK, /* This node has committed a block, or has adopted blocks. */
     STALL_REPEATED,       /* The same, but the stall is like one that was just reported, so it is only counted. */
     STALL_ENDED_BY_HALT,
 };
@@ -83,8 +91,11 @@ struct stall_result {
     struct gap gap;
 };
 
+/* For each input, call stall_follow_run() with each run that stall_is_news() accepts, oldest first, and then
+ * stall_update(). Before each of these calls, merge the other members' measurements. */
+bool stall_is_news(const struct stall *s, const struct head_run *run);
+struct stall_result stall_follow_run(struct stall *s, const struct stall_input *in, const struct head_run *run);
 struct stall_result stall_update(struct stall *s, const struct stall_input *in);
-/* Merges another member's measurement. Call this before stall_update(). */
 void stall_merge(struct stall *s, const struct stall_input *in, const struct gap *other);
 bool stall_is_ongoing(const struct stall *s, const struct stall_input *in);
 

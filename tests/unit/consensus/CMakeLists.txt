@@ -10,7 +10,7 @@ foreach(source ${head_tests})
   string(REGEX REPLACE "^.*/(.*)_test\\.c$" "\\1" name ${source})
   oc_add_unit_test(consensus_${name} SOURCES ${source} LIBS head_examples)
 endforeach()
-foreach(name move_head evidence_query)
+foreach(name fork_search move_head evidence_query)
   oc_add_unit_test(consensus_${name} SOURCES rewind/${name}_test.c rewind/rewind_rig.c LIBS oc_consensus_node head_examples)
 endforeach()
 

@@ -174,6 +174,7 @@ static int on_sup(void *ctx, struct chan_msg *msg)
         return 0;
     case MSG_PEER_STATE:
     case MSG_FOLLOWER_COMMIT:
+    case MSG_COMMIT_REFUSED:
     case MSG_MINER_ANSWER:
     case MSG_BATCHER_CALLS:
     case MSG_BATCHER_REFUSED:

@@ -346,11 +346,11 @@ static void a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log(v
 
 static void its_event_names_the_failed_commit_although_the_log_does_not(void **state)
 {
-    struct msg_head_event event;
+    struct move_report move;
     a_failed_commit_is_withdrawn_once_its_proposer_has_applied_the_log(state);
     history_extend(state_block_index(node.core.state), FIRST_BLOCK, HEAD_BLOCK, 1);
-    assert_true(report_move_prepare(&node.core, stub.pending, &event));
-    assert_int_equal(event.evidence.kind, EVIDENCE_FAILED_COMMIT);
+    assert_true(report_move_prepare(&node.core, stub.pending, &move));
+    assert_int_equal(move.event.evidence.kind, EVIDENCE_FAILED_COMMIT);
 }
 
 static void rejected_blocks_are_discarded_only_with_the_flag(void **state)

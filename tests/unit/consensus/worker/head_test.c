@@ -269,12 +269,15 @@ static void test_adopted_head_persists(void **state)
     extend(cluster_wait_leader(&cluster, LEADER_MS, -1), 1000);
 }
 
-/* Nor does a restart bring them back, or tell of them a second time. */
+/* Nor does a restart bring them back, or make the supervisor act a second time. Nothing shows whether the last entry
+ * was applied before the restart, so its rewind is told again, but only for the history. */
 static void test_discarded_blocks_stay_discarded(void **state)
 {
     unsigned before[3], leader = cluster_wait_leader(&cluster, LEADER_MS, -1);
     (void)state;
     struct block lost = lose_an_epoch(leader, 70);
+    const uint64_t log_index = cluster.nodes[leader].head_event.log_index;
+    assert_int_not_equal(log_index, 0);
     for (unsigned i = 0; i < 3; i++) {
         node_kill(&cluster, i);
         before[i] = cluster.nodes[i].head_events;
@@ -286,8 +289,10 @@ static void test_discarded_blocks_stay_discarded(void **state)
     leader = cluster_wait_leader(&cluster, LEADER_MS, -1);
     for (unsigned i = 0; i < 3; i++)
         cluster_wait_head(&cluster, i, &tip.id, LEADER_MS);
-    for (unsigned i = 0; i < 3; i++)
-        assert_int_equal(cluster.nodes[i].head_events, before[i]);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(cluster.nodes[i].head_events, before[i] + cluster.nodes[i].head_event.is_past);
+        assert_int_equal(cluster.nodes[i].head_event.log_index, log_index);
+    }
     expect_commit(leader, &lost, OC_ECONFLICT);
     assert_non_null(strstr(cluster.nodes[leader].commit.text, "was discarded"));
     commit_on(leader, 71, 0);

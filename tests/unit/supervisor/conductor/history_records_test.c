@@ -25,7 +25,8 @@ static void only_the_first_block_of_another_member_is_a_change(void **state)
     struct builder b = {0};
     (void)state;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        const bool is_change = builder_update(&b, steps[i].term, steps[i].leader, steps[i].built_term, "me");
+        builder_note_leader(&b, steps[i].term, steps[i].leader);
+        const bool is_change = builder_note_block(&b, steps[i].built_term, false, "me");
         assert_int_equal(is_change, steps[i].from != NULL);
         if (is_change)
             assert_string_equal(b.previous.name, steps[i].from);

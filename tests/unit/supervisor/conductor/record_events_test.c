@@ -333,7 +333,9 @@ static void a_rewind_is_recorded_with_its_evidence(void **state)
     assert_int_equal(r->evidence.voters, 3);
     assert_int_equal(strlen(r->detail), sizeof m.attesting_voters - 1);
     m.evidence.kind = EVIDENCE_NONE;
+    m.log_index = 77;
     events_note_head(f.c, &m);
+    assert_int_equal(last_event(RECORDED_HEAD)->evidence.log_index, 77);
     assert_false(event_has_evidence(last_event(RECORDED_HEAD)));
 }
 

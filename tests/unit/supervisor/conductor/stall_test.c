@@ -7,17 +7,45 @@
 
 #include <cmocka.h>
 
+#define WALL_S INT64_C(1800000000) /* at the monotonic time 0 */
+
 static struct stall s;
 static struct stall_input in;
+static struct head_runs runs;
+static uint64_t log_index, head;
 static struct stall_result last;
 static unsigned counts[STALL_ENDED_BY_HALT + 1];
+static int64_t clock_error_ms, whole_ms;
 
-static void update(void)
+static void note(struct stall_result result)
 {
-    const struct stall_result result = stall_update(&s, &in);
     counts[result.news]++;
     if (result.news != STALL_NO_NEWS)
         last = result;
+}
+
+static void update(void)
+{
+    in.wall_ms = WALL_S * 1000 + in.now_ms + clock_error_ms;
+    for (const struct head_run *run = runs.at; run < runs.at + HEAD_RUNS_MAX; run++) {
+        if (!stall_is_news(&s, run))
+            continue;
+        note(stall_follow_run(&s, &in, run));
+        whole_ms += s.whole_length_ms;
+    }
+    note(stall_update(&s, &in));
+}
+
+/* Consensus applies an entry, whose block is `age_s` old. The supervisor does not look yet. */
+static void apply(enum head_source source, uint64_t number, int64_t age_s)
+{
+    struct head_run change = {.source = source, .term = in.term - (source == HEAD_SOURCE_OLD ? 1 : 0)};
+    change.first_index = change.last_index = ++log_index;
+    change.first_ms = change.last_ms = (uint64_t)in.now_ms;
+    change.first_number = change.last.number = head = number;
+    if (source != HEAD_SOURCE_MOVE)
+        change.first_timestamp = change.last_timestamp = (uint64_t)(WALL_S + in.now_ms / 1000 - age_s);
+    head_runs_add(&runs, &change, 1000);
 }
 
 static void run_ms(int64_t ms)
@@ -30,15 +58,14 @@ static void run_ms(int64_t ms)
 
 static void set_head(uint64_t number)
 {
-    in.head.number = number;
-    in.head_changed_ms = in.now_ms;
+    apply(number < head ? HEAD_SOURCE_MOVE : HEAD_SOURCE_LEADER, number, 0);
     update();
 }
 
 static void commit(void)
 {
-    in.commits++;
-    set_head(in.head.number + 1);
+    apply(HEAD_SOURCE_OWN, head + 1, 0);
+    update();
 }
 
 static void lose_leader(enum election_cause cause, enum leader_reason reason)
@@ -49,24 +76,40 @@ static void lose_leader(enum election_cause cause, enum leader_reason reason)
     update();
 }
 
-/* This node, b, wins the election, and applies its log up to `head`. */
-static void win(uint64_t head)
+static void be_elected(void)
 {
     in.term++;
     in.knows_leader = in.is_elected = true;
     in.lacks_quorum = false;
     in.leader = (struct cause){.leader = "b"};
-    if (head != in.head.number)
-        set_head(head);
+}
+
+/* This node, b, wins the election, and applies its log up to a block that is `age_s` old. */
+static void win_with(uint64_t number, int64_t age_s)
+{
+    be_elected();
+    if (number != head) {
+        apply(HEAD_SOURCE_OLD, number, age_s);
+        update();
+    }
     in.is_leader = true;
     update();
+}
+
+static void win(uint64_t number)
+{
+    win_with(number, 0);
 }
 
 static int start(void **state)
 {
     (void)state;
     s = (struct stall){0};
-    in = (struct stall_input){.now_ms = 5000, .block_time_ms = 1000, .is_consensus_up = true, .term = 2};
+    runs = (struct head_runs){0};
+    in = (struct stall_input){
+        .now_ms = 5000, .block_time_ms = 1000, .is_wall_confirmed = true, .is_consensus_up = true, .term = 2};
+    head = 0;
+    clock_error_ms = whole_ms = 0;
     memset(counts, 0, sizeof counts);
     update();
     return 0;
@@ -237,9 +280,8 @@ static void a_late_health_check_explains_a_stall_that_a_rewind_does_not_end(void
 static void a_restarted_node_learns_from_a_member_that_saw_the_stall(void **state)
 {
     (void)state;
-    in.head_age_ms = 9000000;
-    win(10);
-    const struct gap other = {.head = in.head,
+    win_with(10, 9000);
+    const struct gap other = {.head = s.gap.head,
                               .since_ms = in.now_ms - 600000,
                               .basis = STALL_BASIS_SEEN,
                               .cause = {"a", ELECTION_CLOSED, {0}}};
@@ -263,7 +305,7 @@ static void it_does_so_even_if_only_it_has_the_block_that_was_in_flight(void **s
                               .cause = {"a", ELECTION_CLOSED, {0}}};
     stall_merge(&s, &in, &other);
     run_ms(200);
-    stall_merge(&s, &in, &(struct gap){.head = in.head, .since_ms = in.now_ms, .basis = STALL_BASIS_SEEN});
+    stall_merge(&s, &in, &(struct gap){.head = s.gap.head, .since_ms = in.now_ms, .basis = STALL_BASIS_SEEN});
     commit();
     expect_end(600200, "the connection to a closed");
 }
@@ -271,22 +313,128 @@ static void it_does_so_even_if_only_it_has_the_block_that_was_in_flight(void **s
 static void after_a_restart_of_all_members_the_timestamp_counts(void **state)
 {
     (void)state;
-    in.head_age_ms = 600000;
-    win(10);
+    win_with(10, 600);
     commit();
     expect_end(600000, "no running member");
     assert_int_equal(last.gap.basis, STALL_BASIS_TIMESTAMP);
 }
 
-static void a_suspended_supervisor_invents_no_stall(void **state)
+/* The log is applied, the sequencer started and its first block committed before the supervisor looks. */
+static void an_outage_is_whole_if_one_input_shows_its_end(void **state)
+{
+    (void)state;
+    be_elected();
+    in.is_leader = true;
+    update();
+    apply(HEAD_SOURCE_OLD, 10, 19);
+    in.now_ms += 100;
+    apply(HEAD_SOURCE_OWN, 11, 18);
+    update();
+    expect_end(19100, "no running member");
+}
+
+/* Its leader would take that member's word, and shorten the outage. */
+static void a_follower_that_applies_its_log_late_has_seen_no_commit(void **state)
+{
+    (void)state;
+    in.knows_leader = true;
+    run_ms(3000);
+    apply(HEAD_SOURCE_OLD, 10, 19);
+    update();
+    assert_int_equal(s.gap.basis, STALL_BASIS_NONE);
+}
+
+static void the_estimate_uses_the_clocks_that_are_known_at_the_end(void **state)
+{
+    (void)state;
+    clock_error_ms = 7200000;
+    win_with(10, 19);
+    clock_error_ms = 0;
+    commit();
+    expect_end(19000, "no running member");
+    assert_false(last.gap.is_unmeasured);
+}
+
+static void an_outage_of_unknown_length_is_a_stall(void **state)
+{
+    for (int is_confirmed = 0; is_confirmed < 2; is_confirmed++) {
+        (void)start(state);
+        in.is_wall_confirmed = is_confirmed;
+        clock_error_ms = is_confirmed ? -7200000 : -19000;
+        win_with(10, 19);
+        run_ms(100);
+        commit();
+        expect_end(100, "no running member");
+        assert_true(last.gap.is_unmeasured);
+    }
+}
+
+static void a_suspended_supervisor_finds_exactly_the_stalls_that_it_has_missed(void **state)
 {
     (void)state;
     win(10);
     commit();
-    in.now_ms += 9000;
-    in.commits += 9;
-    set_head(20);
+    for (unsigned i = 0; i < 20; i++) {
+        in.now_ms += i == 12 ? 4000 : 1000;
+        apply(HEAD_SOURCE_OWN, head + 1, 0);
+    }
+    update();
+    expect_end(4000, "b was late");
+    assert_int_equal(last.gap.head.number, 23);
+}
+
+static void adopted_blocks_after_a_restore_are_no_stall(void **state)
+{
+    (void)state;
+    in.awaits_resume = true;
+    win_with(10, 600);
+    apply(HEAD_SOURCE_MOVE, 600, 0);
+    run_ms(1000);
+    in.awaits_resume = false;
+    assert_int_equal(whole_ms, 0);
+    apply(HEAD_SOURCE_OWN, 601, 9);
+    update();
+    assert_int_equal(whole_ms, 10000);
+    assert_int_equal(s.whole.head.number, 600);
+}
+
+static void an_override_ends_the_stall_when_its_blocks_appear(void **state)
+{
+    (void)state;
+    lose_leader(ELECTION_SILENCE, LEADER_REASON_NONE);
+    for (unsigned second = 1; second <= 60; second++) {
+        in.node_number = second <= 8 ? 10 : 10 + second;
+        in.node_ms = in.now_ms + 1000;
+        run_ms(1000);
+    }
+    win(10);
+    apply(HEAD_SOURCE_MOVE, 70, 0);
+    update();
+    commit();
+    expect_end(8000, "a went silent");
+}
+
+static void the_blocks_of_the_go_conductor_are_no_stall(void **state)
+{
+    (void)state;
+    in.is_halted = true;
+    run_ms(60000);
+    in.is_halted = false;
+    win(10);
+    apply(HEAD_SOURCE_OWN, 71, 0);
+    update();
     assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
+    assert_int_equal(whole_ms, 0);
+}
+
+static void refused_commits_explain_a_stall(void **state)
+{
+    (void)state;
+    run_ms(3000);
+    lose_leader(ELECTION_TRANSFER, LEADER_REFUSES_COMMITS);
+    win(10);
+    commit();
+    expect_end(3000, "a transferred leadership: its conductor refused the commits");
 }
 
 static void a_halt_ends_a_stall_and_is_none(void **state)
@@ -377,9 +525,8 @@ static void rejected_starts_explain_a_stall_that_has_begun(void **state)
 static void a_new_cluster_waits_for_its_operator(void **state)
 {
     (void)state;
-    in.head_age_ms = 600000;
     in.awaits_resume = true;
-    win(10);
+    win_with(10, 600);
     run_ms(60000);
     in.awaits_resume = false;
     run_ms(4000);
@@ -390,7 +537,7 @@ static void a_new_cluster_waits_for_its_operator(void **state)
 static void a_slow_chain_is_reported_once_a_minute(void **state)
 {
     (void)state;
-    win(in.head.number);
+    win(10);
     commit();
     for (unsigned i = 0; i < 14; i++) {
         run_ms(5000);
@@ -421,7 +568,15 @@ int main(void)
         cmocka_unit_test_setup(a_restarted_node_learns_from_a_member_that_saw_the_stall, start),
         cmocka_unit_test_setup(it_does_so_even_if_only_it_has_the_block_that_was_in_flight, start),
         cmocka_unit_test_setup(after_a_restart_of_all_members_the_timestamp_counts, start),
-        cmocka_unit_test_setup(a_suspended_supervisor_invents_no_stall, follow),
+        cmocka_unit_test_setup(an_outage_is_whole_if_one_input_shows_its_end, start),
+        cmocka_unit_test_setup(a_follower_that_applies_its_log_late_has_seen_no_commit, start),
+        cmocka_unit_test_setup(the_estimate_uses_the_clocks_that_are_known_at_the_end, start),
+        cmocka_unit_test_setup(an_outage_of_unknown_length_is_a_stall, start),
+        cmocka_unit_test_setup(a_suspended_supervisor_finds_exactly_the_stalls_that_it_has_missed, follow),
+        cmocka_unit_test_setup(adopted_blocks_after_a_restore_are_no_stall, start),
+        cmocka_unit_test_setup(an_override_ends_the_stall_when_its_blocks_appear, follow),
+        cmocka_unit_test_setup(the_blocks_of_the_go_conductor_are_no_stall, follow),
+        cmocka_unit_test_setup(refused_commits_explain_a_stall, follow),
         cmocka_unit_test_setup(a_halt_ends_a_stall_and_is_none, follow),
         cmocka_unit_test_setup(a_stall_after_a_halt_names_the_first_leader_that_was_late, follow),
         cmocka_unit_test_setup(the_beginning_of_a_halt_by_pausing_is_no_stall, follow),
