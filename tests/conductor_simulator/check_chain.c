@@ -129,6 +129,7 @@ void check_head_moved(struct host *h, uint64_t index, struct entry *e)
     uint64_t since_ms = evidence_since_ms(w, find_proposed_ms(h, index));
     if (!is_commit)
         check_returned(h, &p, head, since_ms);
+    check_history_note_head(w, index, before, head, is_commit);
     for (uint32_t old = before; !block_is_ancestor(w, old, head); old = w->blocks[old].parent)
         check_discarded(h, &p, old, since_ms);
     w->chain_head = head;

@@ -135,6 +135,7 @@ void supervisor_start(struct host *h)
                                     .batcher_stop = batcher_stop,
                                     .worker_restart = on_worker_restart,
                                     .publish = on_publish,
+                                    .record = check_history_record,
                                     .stop_finished = on_stop_finished,
                                     .wall_ms = on_wall_ms};
     uint64_t now_ms = h->world->now_ms;
@@ -167,6 +168,7 @@ void supervisor_kill(struct host *h)
     if (!h->sup.up)
         return;
     world_log(h->world, h, "supervisor ends");
+    check_history_note_crash(h);
     h->sup = (struct process){.up_at_ms = NEVER};
     conductor_free(h->conductor);
     h->conductor = NULL;

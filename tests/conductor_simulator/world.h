@@ -22,6 +22,7 @@
 #include "shared/shm/page_contents.h"
 #include "supervisor/conductor/conductor.h"
 #include "tests/conductor_simulator/batcher.h"
+#include "tests/conductor_simulator/check_history.h"
 #include "tests/conductor_simulator/check_orders.h"
 #include "tests/conductor_simulator/check_rates.h"
 #include "tests/conductor_simulator/faults.h"
@@ -322,6 +323,7 @@ struct world {
     uint64_t fill_ms;    /* what op-node needs at least to fill a block */
     const char *playing; /* for the message of a failure */
     struct truth truth;
+    struct true_history history;
     struct world_orders orders;
     struct batchers batchers;
     struct replica replica;
@@ -592,8 +594,7 @@ void expect_settled(struct world *w);
 /* The same by truth.h, which takes longer. Returns the leader. */
 struct host *expect_calm(struct world *w);
 
-/* ---- run_seeds.c ---- */
-/* Ends the process. */
+/* ---- run_seeds.c: ends the process ---- */
 void seed_failed(const char *message) __attribute__((noreturn));
 
 #endif
