@@ -5,6 +5,7 @@ Two rules hold for all faults. While a majority and one able node exist, no bloc
 goes to a node that is no better (rules.py). All the while, an operator runs any destructive command that the product names."""
 import dataclasses
 import itertools
+import json
 import math
 import pathlib
 import signal
@@ -16,6 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
 sys.dont_write_bytecode = True
 import cluster as cl
+import history_truth
 import obedient
 import preload
 import resources
@@ -28,6 +30,8 @@ SAME_EVENTS_MAX = 8  # a node records only some of the further ones
 EVENTS_MAX = 500  # of one node during one fault
 WORKERS = ("consensus", "healthd", "rpcd")
 RETRANSMIT_S = 30
+HISTORY_SLACK_MS = 300  # between a commit and the journal's note of its acknowledgement
+HISTORY_SETTLE_S = 10  # the members copy each other's records in the background
 STABLE_S = 12  # the supervisor forgets a crash when the process has run for so long since
 # No log may contain these: reports of sanitizers, and an error without a text.
 MARKS = ("AddressSanitizer", "LeakSanitizer", "ThreadSanitizer", "runtime error:", "UndefinedBehavior", "unknown error")
@@ -278,7 +282,27 @@ class Campaign:
         self.judge_handovers()
         outcome = self.conclude(fault, start, self.quiet_since_ms, note, end)
         self.prove_every_sequencer(fault)
+        self.judge_history(start, may_lack_records=fault.group == "disk")
         return quiet, outcome
+
+    def judge_history(self, from_ms, may_lack_records):
+        """`conductorctl history` must agree with the journals about the time since then."""
+        blocks = self.c.journal_events("acknowledged")
+        gaps = [(a["t"], b["t"]) for a, b in itertools.pairwise(blocks) if b["t"] > from_ms]
+        first = {b["number"]: b["hash"] for b in reversed(blocks)}
+        lost = {b["number"] for b in blocks if b["t"] > from_ms and b["hash"] != first[b["number"]]}
+        late_ms, _ = self.canary.late_in(from_ms, wall_ms())
+        truth = history_truth.Truth(self.c.block_time_ms, HISTORY_SLACK_MS * self.slack + late_ms, gaps, gaps, lost,
+                                    may_be_lost=lost | {number + 1 for number in lost})
+        deadline = time.monotonic() + HISTORY_SETTLE_S
+        while True:
+            age = f"{(wall_ms() - from_ms) // 1000 + 1}s"
+            answer = json.loads(self.c.nodes[-1].ctl("history", "--json", "--since", age))
+            found = history_truth.disagreements(answer, truth, may_lack_records)
+            if not found or time.monotonic() > deadline:
+                self.problems += found
+                return
+            time.sleep(0.5)
 
     def see_commit_on(self, target):
         cl.wait_for(lambda: target.status()["ready_reason"] == "ready", 90, f"{target.name} to be ready")
