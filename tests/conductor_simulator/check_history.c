@@ -48,17 +48,22 @@ void check_history_note_head(struct world *w, uint64_t index, uint32_t old_head,
         t->losses = append(t->losses, &t->loss_count, &loss, sizeof loss);
 }
 
+/* Timestamps have whole seconds, so it takes many of them to show a shorter block time. */
+static uint64_t find_limit_ms(const struct host *h)
+{
+    return 2 * later(h->world->block_time_ms, earlier(inspect_block_time_ms(h->conductor), 1000));
+}
+
 void check_history_note_acknowledged(struct host *h, uint64_t number)
 {
     struct true_history *t = &h->world->history;
     t->current.end_ms = h->world->now_ms;
     t->current.number = number;
     t->current.builder = h;
-    /* Timestamps have whole seconds, so it takes many of them to show a shorter block time. */
-    t->current.limit_ms = 2 * later(h->world->block_time_ms, earlier(inspect_block_time_ms(h->conductor), 1000));
+    t->current.limit_ms = later(t->current.limit_ms, find_limit_ms(h));
     if (t->current.begin_ms != 0)
         t->gaps = append(t->gaps, &t->gap_count, &t->current, sizeof t->current);
-    t->current = (struct true_gap){.begin_ms = h->world->now_ms};
+    t->current = (struct true_gap){.begin_ms = h->world->now_ms, .limit_ms = find_limit_ms(h)};
 }
 
 void check_history_note_crash(struct host *h)
