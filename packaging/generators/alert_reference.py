@@ -28,6 +28,7 @@ that reports it. The conductor also decides on the `response`:
 |---|---|---|
 | `page` | A fault that affects users, or is about to | `OpConductorFindingPage` |
 | `ticket` | Any other fault, also the cause of a stall, which pages by itself | `OpConductorFindingTicket` |
+| `fallback` | Another member is not ready. Its own findings take precedence. | `OpConductorFindingTicket` |
 | `reminder` | A state that planned work causes, such as an even number of voters | `OpConductorFindingReminder` |
 | `none` | A symptom of another finding, or a fault that the leader can judge better | None |
 
@@ -41,7 +42,8 @@ Planned work raises no fault alert. A state that an operator may have forgotten 
 | Task | Alert |
 |---|---|
 | Transfer, reload, certificate renewal | None |
-| Membership change, `--raft.max-level`, migration | `OpConductorFindingReminder`, if a warning lasts for two hours |
+| Membership change, `--raft.max-level` | `OpConductorFindingReminder`, if a warning lasts for two hours |
+| Migration | Only warnings, for what `doctor` reports meanwhile |
 | `node restart`, also with `--rolling` | None, if op-node answers within two minutes |
 | Restart or upgrade of the service | None, if the node is back within a minute. Otherwise drain it first. |
 | `drain`, also with stopped clients | `OpConductorDrained` after two hours |

@@ -20,9 +20,10 @@ groups:
       - record: job:op_conductor_halted_or_catching_up
         expr: group by (job) (max_over_time(job:op_conductor_halted[1m]) or (delta(op_conductor_node_unsafe_lag_seconds[1m]) < -10 and op_conductor_sequencing == 1))
 
-      # While the Go op-conductor is in charge, this cluster has no blocks, and the chain does not depend on its leader.
-      - record: job:op_conductor_shadowing
-        expr: min by (job) (op_conductor_shadowing) == 1
+      # During a migration, this cluster has no blocks, and the chain does not depend on its leader. Either the Go op-conductor is in
+      # charge, or a member's op-node builds the blocks without this cluster.
+      - record: job:op_conductor_not_in_charge
+        expr: min by (job) (op_conductor_shadowing) == 1 or (group by (job) (op_conductor_sequencing == 1 and changes(op_conductor_node_unsafe_head_number[1m]) > 0) unless on (job) max_over_time(op_conductor_unsafe_head_number[1h]) > 0)
 
       # This series exists while a new chain waits for its genesis time. The lag is also 0 for an op-node without a head, but
       # that node is not healthy.
@@ -59,10 +60,10 @@ groups:
       - record: job:op_conductor_fork_left_seconds
         expr: min by (job) (op_conductor_rollup_config_left_seconds <= op_conductor_execution_fork_left_seconds or op_conductor_execution_fork_left_seconds)
 
-      # The findings that need an alert, once for each fault. A member knows its own faults best, so the reports of the others
-      # count only while it reports none. Only a member's own findings have the label instance.
+      # The findings that need an alert, once for each fault. A member knows its own faults best, so its report of a code replaces
+      # those of the others, and any finding of its own replaces their fallbacks. Only own findings have the label instance.
       - record: member:op_conductor_finding
-        expr: max without (own, severity) (op_conductor_finding{own="true",response!="none"}) or (group by (job, code, member, response) (op_conductor_finding{own="false",response!="none"}) unless on (job, member) op_conductor_finding{own="true"})
+        expr: max without (own, severity) (op_conductor_finding{own="true",response!="none"}) or group by (job, code, member, response) (op_conductor_finding{response!~"none|fallback"} unless on (job, code, member) op_conductor_finding{own="true"} or op_conductor_finding{response="fallback"} unless on (job, member) op_conductor_finding{own="true"})
 
       # The second operand covers a Prometheus that lost its data during the outage, and has only the job name to go by.
       # Replace job!="" to restrict this copy of the alert to one cluster.
@@ -112,7 +113,7 @@ groups:
 
       # The followers vouch for a leader that Prometheus cannot scrape.
       - alert: OpConductorNoLeader
-        expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
+        expr: sum by (job) (op_conductor_leader) < 1 unless on (job) (op_conductor_following == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_not_in_charge
         for: 10s
         labels: {severity: critical, code: no_leader}
         annotations:
@@ -134,7 +135,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#opconductortwoleaders{{ end }}'
 
       - alert: OpConductorNobodySequences
-        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_shadowing
+        expr: sum by (job) (op_conductor_sequencing) < 1 unless on (job) job:op_conductor_halted unless on (job) (op_conductor_following_sequencer == 1 or job:op_conductor_old_member_advances) unless on (job) job:op_conductor_not_in_charge
         for: 15s
         labels: {severity: critical, code: leader_idle}
         annotations:
@@ -157,7 +158,7 @@ groups:
 
       # The ranges bridge missing scrapes. Otherwise conductors in a crash loop would reset the "for" of every critical alert.
       - alert: OpConductorHeadStandsStill
-        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m]) unless on (job) job:op_conductor_shadowing
+        expr: max by (job) (max_over_time(op_conductor_unsafe_head_number[1m])) - max by (job) (max_over_time(op_conductor_unsafe_head_number[1m] offset 1m)) <= 0 unless on (job) job:op_conductor_halted unless on (job) max_over_time(job:op_conductor_awaits_genesis[1m]) unless on (job) job:op_conductor_not_in_charge
         for: 15s
         labels: {severity: critical, code: chain_stalled}
         annotations:
@@ -835,7 +836,7 @@ groups:
           runbook_url: '{{ with query "op_conductor:runbooks" }}{{ . | first | label "base_url" }}/runbooks.md#{{ $labels.code }}{{ end }}'
 
       - alert: OpConductorFindingTicket
-        expr: member:op_conductor_finding{response="ticket"} unless on (job, code) ALERTS{alertname!~"OpConductorFinding.*"}
+        expr: member:op_conductor_finding{response=~"ticket|fallback"} unless on (job, code) ALERTS{alertname!~"OpConductorFinding.*"}
         for: 5m
         labels: {severity: warning}
         annotations:

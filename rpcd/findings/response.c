@@ -159,6 +159,8 @@ enum response response_choose(const struct conductor_status *s, const struct doc
     for (const struct doctor_finding *cause = r->findings; cause < r->findings + r->count; cause++)
         if (explains(cause, f))
             return RESPONSE_NONE;
+    if (f->id == FINDING_MEMBER_NOT_READY || f->id == FINDING_REPLICA_NOT_FOLLOWING)
+        return RESPONSE_FALLBACK;
     return is_planned(s, f) ? RESPONSE_REMINDER : RESPONSE_TICKET;
 }
 
@@ -166,6 +168,7 @@ const char *response_name(enum response response)
 {
     static const char *const names[] = {[RESPONSE_NONE] = "none",
                                         [RESPONSE_REMINDER] = "reminder",
+                                        [RESPONSE_FALLBACK] = "fallback",
                                         [RESPONSE_TICKET] = "ticket",
                                         [RESPONSE_PAGE] = "page"};
     return names[response];

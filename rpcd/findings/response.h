@@ -11,6 +11,7 @@
 enum response {
     RESPONSE_NONE,     /* Nothing is wrong, or another finding names the cause. */
     RESPONSE_REMINDER, /* Planned work causes this state, which matters only if it lasts. */
+    RESPONSE_FALLBACK, /* A ticket, unless the member itself reports a finding, which then names the cause. */
     RESPONSE_TICKET,
     RESPONSE_PAGE, /* Users are affected or are about to be, and the rules for a stall would not notice. */
 };
@@ -18,7 +19,7 @@ enum response {
 /* Returns the response to `f`, which is one of the findings that `r` has for the status `s`. */
 enum response response_choose(const struct conductor_status *s, const struct doctor_report *r,
                               const struct doctor_finding *f, uint64_t now_s);
-/* Returns "none", "reminder", "ticket" or "page". */
+/* Returns "none", "reminder", "fallback", "ticket" or "page". */
 const char *response_name(enum response response);
 
 #endif

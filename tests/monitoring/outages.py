@@ -121,6 +121,9 @@ def crashes(s):
     aside.rename(data)
     node.ctl("node", "start")
     s.expect_clear(LONGEST_RANGE_S + 60)
+    s.expect_pending("FindingReminder:process_restarts")
+    assert node.stop() == 0
+    s.bring_back(node)
 
 
 @scenario(nodes=4, kinds={3: scene.WitnessNode}, l1_rpc=True)

@@ -3,7 +3,7 @@ import json
 import os
 import shutil
 
-from watched_cluster import certificates, releases, scene, shadow
+from watched_cluster import certificates, releases, scene, shadow, single_sequencer
 
 scenario = scene.scenario
 LONG_S = 140  # exceeds the "for" of OpConductorNoSpare and of the alerts about a failed node
@@ -176,3 +176,17 @@ def migration_from_go(s):
             trial.wait_switchable("on", "off")
             trial.switch(command)
             s.expect(command, hold_s=90)
+
+
+@scenario(form=False, kinds=single_sequencer.SINGLE["kinds"])
+def migration_from_a_single_sequencer(s):
+    old, successor, _ = single_sequencer.install(s)
+    s.discover(s.c.nodes)
+    s.expect("the old sequencer runs beside the cluster", hold_s=LONG_S)
+    s.expect_pending("FindingTicket:commits_elsewhere")
+    single_sequencer.migrate(old, successor.name)
+    s.expect("the switch")
+    old.stop_op_node()
+    old.start_op_node("--sequencer.stopped")
+    old.ctl("unpause")
+    s.wait_available(old)

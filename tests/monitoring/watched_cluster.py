@@ -13,8 +13,8 @@ from queries import ALERTS, ROOT, ask, cl
 
 sys.path += [str(ROOT / "tests" / name) for name in ("scenarios", "upgrade", "chaos", "runner")]
 scene, certificates, releases, links = map(importlib.import_module, ("scene", "certificates", "releases", "links"))
-shadow = importlib.import_module("shadow")
-scene.SCENARIOS.clear()  # That module has registered its own scenarios.
+shadow, single_sequencer = map(importlib.import_module, ("shadow", "single_sequencer"))
+scene.SCENARIOS.clear()  # Those modules have registered their own scenarios.
 
 INTERVAL_S = 5  # as in the chart
 SETTLE_S = 3 * INTERVAL_S  # until a change has been scraped and evaluated

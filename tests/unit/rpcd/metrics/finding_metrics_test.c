@@ -70,6 +70,7 @@ static void one_fault_has_one_response(void **)
          "drained/c=reminder "},
         {CLUSTER(LEADS, A, SERVER("b", "'drained':true,", "10", "'ready_reason':'drained'"), SILENT("c")),
          "drained/b=reminder member_unreachable/c=ticket "},
+        {CLUSTER(LEADS, A, READY("b"), IS("c", "paused")), "member_not_ready/c=fallback "},
         {WITH_SPARES(NODE_DOWN("backoff") FOLLOWS), "process_down/b=ticket "},
         {WITH_SPARES(NODE_DOWN("down") FOLLOWS), "process_down/b=reminder "},
         {WITH_SPARES("'l1_lag_s':901," FOLLOWS), "l1_stale/b=ticket "},
