@@ -69,7 +69,7 @@ static void one_fault_has_one_response(void **)
         {CLUSTER(LEADS, A, READY("b"), SERVER("c", "'drained':true,", "9000", "'ready_reason':'drained'")),
          "drained/c=reminder "},
         {CLUSTER(LEADS, A, SERVER("b", "'drained':true,", "10", "'ready_reason':'drained'"), SILENT("c")),
-         "drained/b=reminder member_unreachable/c=ticket "},
+         "drained/b=reminder no_failover_target/=ticket member_unreachable/c=ticket "},
         {CLUSTER(LEADS, A, READY("b"), IS("c", "paused")), "member_not_ready/c=fallback "},
         {WITH_SPARES(NODE_DOWN("backoff") FOLLOWS), "process_down/b=ticket "},
         {WITH_SPARES(NODE_DOWN("down") FOLLOWS), "process_down/b=reminder "},
