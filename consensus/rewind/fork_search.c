@@ -25,17 +25,20 @@ void fork_search_begin(struct fork_search *s, const struct block_index *index, c
     const uint64_t first = max_u64(lowest_in_doubt(move), block_index_history_first(index));
     if (first >= move->from_number || move->uncertain_count == 0)
         return;
+    uint8_t(*hashes)[HASH_SIZE] = calloc(move->from_number - first, HASH_SIZE);
+    if (hashes == NULL) /* The history keeps the upper bound. */
+        return;
+    for (uint64_t number = first; number < move->from_number; number++) {
+        const uint8_t *hash = block_index_history_hash(index, number);
+        if (hash != NULL)
+            memcpy(hashes[number - first], hash, HASH_SIZE);
+    }
     *s = (struct fork_search){.move = *move,
                               .last_acknowledged = last_acknowledged,
                               .first_count = move->acknowledged_count,
-                              .hashes = calloc(move->from_number - first, HASH_SIZE),
+                              .hashes = hashes,
                               .first = first,
                               .progress_ms = now_ms};
-    for (uint64_t number = first; s->hashes != NULL && number < move->from_number; number++) {
-        const uint8_t *hash = block_index_history_hash(index, number);
-        if (hash != NULL)
-            memcpy(s->hashes[number - first], hash, HASH_SIZE);
-    }
 }
 
 /* Adopted blocks have no hashes, so the nearest block with one stands in for the middle. */
