@@ -75,7 +75,8 @@ static const char *rate_member(const struct member_status *m, struct member_stat
     const bool is_ready = m->readiness == READY_OK || m->readiness == READY_WITNESS || m->readiness == READY_REPLICA;
     if (state.is_overruled)
         return m->is_replica && !m->is_voter ? "warn" : "bad";
-    return m->is_current && is_ready && !m->is_drained && (builds || !m->is_leader) ? "good" : "warn";
+    const bool works = m->is_current && m->fault == MEMBER_WORKS;
+    return works && is_ready && !m->is_drained && (builds || !m->is_leader) ? "good" : "warn";
 }
 
 static void put_eligibility(const struct member_status *m, const char *state, struct text *o)

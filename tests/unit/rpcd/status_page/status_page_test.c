@@ -274,6 +274,9 @@ static void test_display(void **state)
     expect_display("\"lag\":0},{\"level\":\"good\",\"role\":\"voter\"");
     expect_display("\"lag\":90}]");
 
+    decoded.members[1].fault = MEMBER_LOG_LAGS;
+    expect_display("{\"level\":\"warn\",\"role\":\"voter\"");
+
     decoded.safe_head.is_known = true;
     decoded.safe_lag_s = decoded.safe_interval_s + 1;
     expect_display("\"safe_head_level\":\"warn\"");
