@@ -58,13 +58,14 @@ static uint64_t standstill_s(const struct check_facts *f)
 static void check_unsafe_head(const struct config_healthd *config, const struct check_facts *f, struct check_result *v)
 {
     const uint64_t lag = age_s(f, f->unsafe_timestamp), still_s = standstill_s(f);
-    if (f->unsafe_timestamp > f->wall_s + 1 && still_s > config->unsafe_interval_ms / 1000) {
+    const uint64_t limit_ms = limit_unsafe_age_ms(config->unsafe_interval_ms, f->block_ms);
+    if (f->unsafe_timestamp > f->wall_s + 1 && still_s > limit_ms / 1000) {
         fail(v, HEALTH_UNSAFE_LAG,
              "the unsafe head has not moved for %llu s, and is %llu s ahead of this machine's clock",
              (unsigned long long)still_s, (unsigned long long)(f->unsafe_timestamp - f->wall_s));
         return;
     }
-    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, max_u64(lag, still_s), config->unsafe_interval_ms);
+    check_age(v, HEALTH_UNSAFE_LAG, "unsafe", f->unsafe_timestamp, max_u64(lag, still_s), limit_ms);
 }
 
 static bool tolerate_partial(const struct config_healthd *config, uint64_t wall_s, struct boost_tolerance *t)

@@ -23,6 +23,7 @@ struct check_facts {
     bool wall_distrusted;      /* This machine's clock is wrong, so the age of blocks cannot be computed. */
     uint64_t head_unchanged_s; /* For how long op-node's unsafe head had then been unchanged. */
     bool is_at_genesis;        /* That head is block 0. */
+    uint64_t block_ms;         /* The block time of the rollup config, or 0 if it is unknown. */
     struct check_call sync;
     /* If every call to op-node in this check timed out, how long op-node has been unresponsive. Otherwise 0. */
     uint64_t hang_ms;

@@ -252,6 +252,7 @@ static void apply_full_round(struct monitor *m, const struct round_facts *f, uin
     if (lost.is_new_suspicion)
         m->full_wanted = true;
     facts.head_unchanged_s = saturating_sub(m->round_begun_ns, m->head_moved_ns) / (1000 * MS_NS);
+    facts.block_ms = h->block_time_ms;
     facts.is_at_genesis = h->unsafe_head.number == 0;
     check_evaluate(m->config, &facts, &m->tolerance, &v);
     log_success(m, v.reason == HEALTH_OK, now_ns);

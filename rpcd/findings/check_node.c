@@ -303,6 +303,16 @@ void doctor_check_retention(struct doctor_report *r, const struct conductor_stat
                    "retained payloads or files that were damaged or missing: %" PRIu64, s->retained.damaged);
 }
 
+static void check_time_settings(struct doctor_report *r, const struct conductor_status *s)
+{
+    for (const struct status_misfit *m = s->misfits; m < s->misfits + s->misfit_count; m++) {
+        if (m->is_harmful)
+            doctor_add(r, DOCTOR_WARNING, FINDING_TIME_SETTING, m->fix, "%s", m->text);
+        else
+            doctor_advise(r, FINDING_TIME_SETTING, m->fix, "%s", m->text);
+    }
+}
+
 void doctor_check_node(struct doctor_report *r, const struct conductor_status *s)
 {
     check_processes(r, s);
@@ -314,4 +324,5 @@ void doctor_check_node(struct doctor_report *r, const struct conductor_status *s
     doctor_check_retention(r, s);
     check_certificates(r, s);
     check_flashblocks(r, s);
+    check_time_settings(r, s);
 }

@@ -4,6 +4,7 @@
 #include "rpcd/status/heads.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/min_max.h"
+#include "shared/config/time_rules.h"
 #include "shared/payload/hex.h"
 #include "shared/shm/sequencing_window.h"
 
@@ -157,4 +158,28 @@ void outlook_put_member(struct text *o, const struct outlook_report *r, uint64_t
     put_execution_forks(o, &r->clients.execution, now_s);
     put_disk(o, r);
     text_put(o, ",\"miner_error\":%" PRId64, r->miner_error);
+}
+
+void outlook_put_times(struct text *o, struct time_settings times, const struct page_consensus *p)
+{
+    struct time_misfit m;
+    const char *comma = "";
+    text_put(o, ",\"time_misfits\":[");
+    for (unsigned rule = 0; rule < TIME_RULE_COUNT; rule++) {
+        if (!time_rules_find_misfit(&times, rule, &m))
+            continue;
+        text_put(o, "%s{\"flag\":\"%s\",\"harmful\":%s,\"text\":", comma, m.flag, m.is_harmful ? "true" : "false");
+        text_add_json(o, m.text);
+        text_put(o, ",\"fix\":");
+        text_add_json(o, m.fix);
+        text_put(o, "}");
+        comma = ",";
+    }
+    /* The safe head waits for whichever member runs op-batcher. */
+    FOR_EACH_PAGE_SERVER (s, p)
+        times.channel_blocks =
+            max_u64(times.channel_blocks, min_u64(s->report.batcher.process.channel_duration, UINT32_MAX));
+    if (times.l1_block_ms == 0)
+        times.l1_block_ms = L1_SLOT_S * 1000;
+    text_put(o, "],\"safe_interval_s\":%" PRIu64, time_rules_safe_lag_ms(&times) / 1000);
 }

@@ -254,8 +254,7 @@ static void put_health(struct text *o, const struct page_health *h, bool is_know
     put_block(o, l->node_reachable != 0, &l->unsafe_head);
     text_put(o, ",\"safe_head\":");
     put_block(o, l->node_reachable != 0, &l->safe_head);
-    text_put(o, ",\"safe_lag_s\":%" PRIu64 ",\"safe_interval_s\":%" PRIu64 ",\"l1_head\":", heads_safe_lag_s(l),
-             h->safe_interval_ms / 1000);
+    text_put(o, ",\"safe_lag_s\":%" PRIu64 ",\"l1_head\":", heads_safe_lag_s(l));
     put_block(o, l->node_reachable != 0, &l->l1_head);
     text_put(o, ",\"l1_lag_s\":%" PRIu64, heads_l1_lag_s(l, clock_wall_ms() / 1000));
 }
@@ -452,6 +451,7 @@ void status_put_json(const struct status *s, struct text *out)
     put_outside_head(out, &consensus.outside_head);
     put_other_cluster(out, &consensus.other_cluster);
     outlook_put_cluster(out, &consensus, clock_wall_ms() / 1000);
+    outlook_put_times(out, supervisor.times, &consensus);
     batcher_put_json(out, &consensus, s->config->server_id, clock_wall_ms() / 1000);
     put_block_age(out, &consensus, &health);
     text_put(out, ",\"stall_ms\":%" PRId64, status_stall_ms(&supervisor));

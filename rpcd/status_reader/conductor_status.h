@@ -20,6 +20,7 @@
 #define STATUS_NEVER UINT64_MAX
 #define STATUS_PROCESSES_MAX 16
 #define STATUS_DIFFERENCES_MAX 8
+#define STATUS_MISFITS_MAX 32
 
 struct status_block {
     bool is_known;
@@ -174,6 +175,11 @@ struct conductor_status {
     enum node_tristate sequencer_active, conductor_enabled, el_syncing;
     const char *health_name, *health_text; /* The text has passed through health_text_shorten. */
     struct status_block node_head, safe_head;
+    unsigned misfit_count;
+    struct status_misfit {
+        bool is_harmful;
+        const char *text, *fix;
+    } misfits[STATUS_MISFITS_MAX]; /* The time settings that do not fit. */
     uint64_t safe_lag_s, safe_interval_s, below_safe_mark_s, l1_lag_s, block_time_ms;
     struct {
         /* The kind of consensus client. It is CLIENT_AUTO (not detected) if the conductor is a witness or runs an

@@ -322,6 +322,10 @@ static void decode_op_node(struct conductor_status *s, const cJSON *json)
     s->safe_head = block(s, json, "safe_head");
     s->safe_lag_s = number(s, json, "safe_lag_s");
     s->safe_interval_s = number(s, json, "safe_interval_s");
+    for (const cJSON *at = first(s, json, "time_misfits"); at != NULL && s->misfit_count < STATUS_MISFITS_MAX;
+         at = at->next)
+        s->misfits[s->misfit_count++] =
+            (struct status_misfit){flag(s, at, "harmful"), text(s, at, "text"), text(s, at, "fix")};
     s->below_safe_mark_s = number(s, json, "below_safe_mark_s");
     s->rereads_l1 = flag(s, json, "rereads_l1");
     s->l1_lag_s = number(s, json, "l1_lag_s");

@@ -7,6 +7,7 @@
 #include "shared/proto/messages_supervisor_healthd.h"
 #include "shared/proto/recovery.h"
 #include "shared/proto/status_report.h"
+#include "shared/proto/time_settings.h"
 #include "shared/shm/page_histogram.h"
 
 #include <stddef.h>
@@ -264,6 +265,7 @@ struct page_supervisor {
     uint64_t log_dropped_total;
     uint64_t log_queued_bytes; /* The log bytes that are not yet written to standard output. */
     uint64_t is_replica;
+    struct time_settings times;
     int64_t cluster_time_lead_ms; /* The time of a majority minus the monotonic time, or 0 if it is unknown. */
     uint64_t is_batcher_by_hand;  /* An operator has started op-batcher here, and no leader has confirmed that. */
     uint64_t holes_total;         /* The holes that this node has recorded as leader. */

@@ -5,12 +5,16 @@
 #include "shared/base/err.h"
 #include "shared/base/log.h"
 #include "shared/base/url.h"
+#include "shared/config/time_rules.h"
+#include "shared/proto/chain_facts.h"
 #include "supervisor/config/parse_values.h"
+#include "supervisor/config/time_settings.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define OP_NODE_METRICS_PORT 7300 /* The default of both op-node and op-conductor. */
+#define USUAL_WINDOW_BLOCKS 3600
 
 static bool is_same_server(const char *a_url, const char *b_url)
 {
@@ -102,9 +106,28 @@ static bool has_wrong_engine_secret(const struct options *o, char *const envp[])
            memcmp(secret, o->engine_secret, sizeof secret) != 0;
 }
 
+/* No client is asked, so the block time is unknown. A rule about L1 assumes Ethereum, and its warning says so. */
+static void warn_about_times(const struct options *o)
+{
+    const struct time_settings certain = options_find_times(o, 0, 0, 0);
+    const struct time_settings usual = options_find_times(o, 0, L1_SLOT_S * 1000, USUAL_WINDOW_BLOCKS);
+    struct time_misfit m;
+    for (unsigned rule = 0; rule < TIME_RULE_COUNT; rule++) {
+        const bool is_certain = time_rules_find_misfit(&certain, rule, &m);
+        if (!time_rules_find_misfit(&usual, rule, &m))
+            continue;
+        if (is_certain)
+            LOG_WARN(m.text, LOG_S("fix", m.fix));
+        else
+            LOG_WARN(m.text, LOG_S("fix", m.fix),
+                     LOG_S("assuming", "L1 blocks of 12 s and a sequencing window of 3600"));
+    }
+}
+
 int check_contradictions(const struct options *opts, char *const envp[], char *error, size_t error_size)
 {
     warn_about_membership(opts);
+    warn_about_times(opts);
     if (opts->raft_witness)
         return 0;
     warn_about_clients(opts, envp);

@@ -23,7 +23,7 @@ static enum halt_effect track_halt(struct health_log *state, const struct facts 
     }
     if (is_halted || age_s < state->lowest_age_s) {
         state->lowest_age_s = age_s;
-        state->catch_up_until_ns = f->now_ns + (f->last_check_interval_ms + f->opts->unsafe_interval_ms) * MS_NS;
+        state->catch_up_until_ns = f->now_ns + (f->last_check_interval_ms + facts_unsafe_age_ms(f)) * MS_NS;
     }
     return is_halted ? HALT_EFFECT_STALE : HALT_EFFECT_CATCHING_UP;
 }

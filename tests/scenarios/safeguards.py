@@ -1,6 +1,7 @@
 """What single commands and findings must say or permit, beyond what the table in degraded/ can judge."""
 import json
 import shutil
+import subprocess
 import time
 
 import certificates
@@ -241,3 +242,18 @@ def doctor_agrees_with_itself(s):
     wait_finding(lead, "quorum_lost")
     wait_finding(lead, "unhealthy")
     consistency.check([lead])
+
+
+@scenario(block_time_ms=3000, flags=["--healthcheck.unsafe-interval=1"], node_flags={2: ["--rpc.commit-timeout=40s"]})
+def time_settings_do_not_fit(s):
+    """The conductor makes up for the unsafe interval, so a punctual chain stays healthy. It only names the other."""
+    first, _, odd = s.c.nodes
+    finding = wait_finding(first, "time_setting")
+    assert (finding["severity"], finding["advice"]) == ("ok", "set --healthcheck.unsafe-interval to 5s or more")
+    findings = json.loads(odd.ctl("doctor", "--json", code=None))
+    assert [f["fix"] for f in findings if f["severity"] != "ok"] == ["set --rpc.commit-timeout to 30s or less"]
+    command = odd.command(extra=["--rpc.commit-timeout=40s"])
+    checked = subprocess.run([command[0], "--check", *command[1:]], capture_output=True, text=True, check=True)
+    assert "set --rpc.commit-timeout to 30s or less" in checked.stdout + checked.stderr
+    s.wait_moving(2)
+    assert "the unsafe head is" not in first.log_path.read_text().partition("sequencer is healthy")[2]

@@ -8,8 +8,6 @@
 
 #define FAILURES_TOLERATED 2
 #define DOUBLINGS_MAX 16
-/* A transaction is sent, included, confirmed and derived within this many L1 blocks. */
-#define LANDING_L1_BLOCKS 20
 /* op-batcher can drop a flush, so it is repeated. Each one costs a transaction, which takes a few L1 blocks to show. */
 #define FLUSHES_MAX 5
 #define FLUSH_L1_BLOCKS 4
@@ -159,7 +157,7 @@ static enum batcher_state judge(const struct holder *h, const struct facts *f, b
         return BATCHER_STARTING;
     if (condition_has_lasted(h->idle_ns, LIMIT_BATCHER_SILENT_MS, f->now_ns))
         return BATCHER_NOT_LOADING;
-    const uint64_t landing_ms = max_u64(l1_blocks_ms(f, LANDING_L1_BLOCKS), LIMIT_BATCHER_SILENT_MS);
+    const uint64_t landing_ms = limit_batch_landing_ms(l1_blocks_ms(f, 1));
     return condition_has_lasted(h->overdue_ns, landing_ms, f->now_ns) ? BATCHER_NOT_LANDING : BATCHER_RUNNING;
 }
 
@@ -176,11 +174,7 @@ static struct holder_step start(struct holder *h, const struct facts *f)
     h->report.starts++;
     h->report.started_s = f->wall_ms / 1000;
     h->report.loaded_number = 0;
-    /* A third of the window leaves two thirds to notice and repair a fault. op-batcher takes 0 for the whole window. */
-    h->report.channel_duration =
-        f->opts->has_batcher_duration ? f->opts->batcher_duration : max_u64(own_window(f) / 3, 1);
-    if (h->report.channel_duration == 0)
-        h->report.channel_duration = own_window(f);
+    h->report.channel_duration = facts_find_times(f).channel_blocks;
     return (struct holder_step){.action = HOLDER_START};
 }
 
