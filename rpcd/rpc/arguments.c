@@ -9,6 +9,8 @@
 /* A reason is accepted up to this length, and then truncated. An emergency halt must not fail because of a wordy one.
  */
 #define LINE_MAX_BYTES 16384
+/* The mark is stored with the text, so that every reader learns of the cut. */
+#define CUT_MARK " [the rest is cut]"
 
 bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret)
 {
@@ -33,7 +35,9 @@ bool rpc_arg_line(struct rpc_call *call, unsigned index, char *buf, size_t size)
         return false;
     for (char *at = text; (at = strchr(at, '\n')) != NULL;)
         *at = ' ';
-    event_copy_text(buf, size, text);
+    const char *mark = strlen(text) < size ? "" : CUT_MARK;
+    event_copy_text(buf, size - strlen(mark), text);
+    memcpy(buf + strlen(buf), mark, strlen(mark) + 1);
     return true;
 }
 

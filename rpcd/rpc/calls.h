@@ -90,7 +90,8 @@ bool rpc_arg_u64(const struct rpc_call *call, unsigned index, uint64_t *ret);
 /* Reads a string argument, with null as the empty string. If the string is too long, answers the call with an error and
  * returns false. */
 bool rpc_arg_string(struct rpc_call *call, unsigned index, char *buf, size_t size);
-/* The same for an optional remark, such as a reason, which is made one line and truncated to fit. */
+/* The same for an optional remark, such as a reason, which is made one line. If it does not fit, it is cut, and
+ * its end says so. */
 bool rpc_arg_line(struct rpc_call *call, unsigned index, char *buf, size_t size);
 /* Reads a block hash argument. If it is missing or invalid, answers the call with an error and returns false. */
 bool rpc_arg_hash(struct rpc_call *call, unsigned index, uint8_t ret_hash[HASH_SIZE]);

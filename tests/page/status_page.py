@@ -90,6 +90,17 @@ def test_surface(clusters):
         check_off(next(n for n in c.nodes if n is not leader))
 
 
+def test_long_reason(clusters):
+    """A reason that fits is kept whole. A longer one is cut between two characters, and says so."""
+    with clusters.running(nodes=1, block_time_ms=500) as c:
+        node = c.nodes[0]
+        for given, kept in (("x" * 255, "x" * 255), ("ö" * 128, "ö" * 118 + " [the rest is cut]")):
+            node.call("conductor_halt", given)
+            assert cl.wait_for(lambda: json.loads(get(node, "/status.json", None)[2])["status"]["halt"], 10, "the halt")["reason"] == kept
+            node.call("conductor_endHalt")
+            cl.wait_for(lambda: node.status()["halt"] is None, 10, "the end of the halt")
+
+
 def test_waiting(clusters):
     """What the page, status and doctor say of a leader that has reached its maximum safe lag."""
     with clusters.running(block_time_ms=500, sim_extra=("--sequencer.max-safe-lag=15", "--sim=last_batched=1")) as c:
