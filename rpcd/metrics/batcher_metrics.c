@@ -1,8 +1,8 @@
 #include "rpcd/metrics/batcher_metrics.h"
 
 #include "rpcd/metrics/node_metrics.h"
-#include "rpcd/status/batcher_overview.h"
 #include "rpcd/status_reader/status_names.h"
+#include "shared/shm/batcher_overview.h"
 
 #include <inttypes.h>
 

@@ -1,9 +1,9 @@
 #include "rpcd/status/batcher_json.h"
 
-#include "rpcd/status/batcher_overview.h"
 #include "rpcd/status/fork_outlook.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/payload/hex.h"
+#include "shared/shm/batcher_overview.h"
 #include "shared/shm/page_members.h"
 
 #include <inttypes.h>

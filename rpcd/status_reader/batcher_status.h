@@ -1,29 +1,9 @@
-/* The part of conductor_status that concerns op-batcher. rpcd/status/batcher_overview.h determines it. */
+/* The part of conductor_status that concerns op-batcher. shared/shm/batcher_overview.h determines it. */
 #ifndef OC_RPCD_STATUS_READER_BATCHER_STATUS_H
 #define OC_RPCD_STATUS_READER_BATCHER_STATUS_H
 
 #include "shared/proto/batcher_report.h"
-
-/* The state of the chain's op-batcher, whoever runs it. */
-enum posting_state {
-    POSTING_UNKNOWN, /* The cluster knows of no op-batcher. */
-    POSTING_RUNNING,
-    POSTING_STARTING, /* It is being started, restarted or moved. */
-    POSTING_IDLE,     /* It does not run, but no block waits for it. */
-    POSTING_STOPPED,
-    POSTING_WITHHELD,
-    /* In the remaining states, a fault keeps blocks from L1. */
-    POSTING_NOT_RUNNING,
-    POSTING_NOT_LOADING,
-    POSTING_NOT_LANDING,
-    POSTING_NO_FUNDS,
-    POSTING_STATE_COUNT
-};
-
-static inline bool posting_has_fault(enum posting_state state)
-{
-    return state >= POSTING_NOT_RUNNING;
-}
+#include "shared/proto/posting_state.h"
 
 /* In these two structs, a duration is STATUS_NEVER if it is unknown. */
 

@@ -1,9 +1,9 @@
-/* Combines the members' reports about op-batcher into one state, for the status and the metrics. The supervisors have
- * judged each process, so this only chooses whose report counts. All functions are pure. */
-#ifndef OC_RPCD_STATUS_BATCHER_OVERVIEW_H
-#define OC_RPCD_STATUS_BATCHER_OVERVIEW_H
+/* Combines the members' reports about op-batcher into one state, for the status, the metrics and the history. The
+ * supervisors have judged each process, so this only chooses whose report counts. All functions are pure. */
+#ifndef OC_SHARED_SHM_BATCHER_OVERVIEW_H
+#define OC_SHARED_SHM_BATCHER_OVERVIEW_H
 
-#include "rpcd/status_reader/batcher_status.h"
+#include "shared/proto/posting_state.h"
 #include "shared/shm/page_contents.h"
 
 #define BATCHER_AGE_UNKNOWN UINT64_MAX

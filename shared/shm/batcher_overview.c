@@ -1,4 +1,4 @@
-#include "rpcd/status/batcher_overview.h"
+#include "shared/shm/batcher_overview.h"
 
 #include "shared/shm/page_members.h"
 #include "shared/shm/sequencing_window.h"
