@@ -13,6 +13,7 @@
 
 #include "supervisor/conductor/batcher/assignment.h"
 #include "supervisor/conductor/batcher/holder.h"
+#include "supervisor/conductor/batcher/safe_stall.h"
 #include "supervisor/conductor/batcher/unmanaged.h"
 #include "supervisor/conductor/conductor.h"
 #include "supervisor/conductor/decide/attempt.h"
@@ -62,6 +63,7 @@ struct batcher_watch {
     struct assignment_state assignment;
     struct holder holder;
     struct unmanaged_watch unmanaged;
+    struct safe_stall safe_stall;
     struct msg_batcher_duties duties; /* What healthd was last told. */
     struct batcher_account account;
     enum batcher_refusal refusal;

@@ -89,6 +89,19 @@ static void flush_forced_cluster(struct conductor *c)
     c->batcher.was_forced = f->cluster.view.is_forced != 0;
 }
 
+static void record_safe_stall(struct conductor *c)
+{
+    const struct safe_stall_news news = safe_stall_observe(&c->batcher.safe_stall, &c->facts);
+    if (news.cause == NULL)
+        return;
+    struct event_record r =
+        event_record_make(RECORDED_SAFE_STALL, news.has_ended ? "ended" : "ongoing", news.cause->text);
+    event_copy_text(r.detail, sizeof r.detail, news.cause->name);
+    r.head.number = news.number;
+    r.duration_us = news.duration_ms * 1000;
+    events_put(c, &r);
+}
+
 void batcher_on_time(struct conductor *c)
 {
     struct batcher_watch *b = &c->batcher;
@@ -107,6 +120,7 @@ void batcher_on_time(struct conductor *c)
     flush_forced_cluster(c);
     run_holder(c);
     send_duties(c);
+    record_safe_stall(c);
 }
 
 void batcher_on_message(struct conductor *c, const struct chan_msg *msg)

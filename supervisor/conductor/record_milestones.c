@@ -94,6 +94,9 @@ void conductor_inherit_record(struct conductor *c, const struct event_record *r)
 {
     struct milestones *m = &c->milestones;
     m->has_run_before = true;
+    if (r->kind == RECORDED_SAFE_STALL)
+        safe_stall_inherit(&c->batcher.safe_stall, r->head.number, saturating_sub(r->wall_ms, r->duration_us / 1000),
+                           strcmp(r->subject, "ongoing") == 0 ? r->detail : NULL);
     if (r->kind != RECORDED_MILESTONE)
         return;
     milestone_repeats_add(&m->repeats, r, r->wall_ms);

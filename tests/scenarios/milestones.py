@@ -1,8 +1,12 @@
 """What the history says besides blocks: orders, members, forks, versions and op-batcher (docs/history.md)."""
 import os
+import signal
 import time
 from unittest import mock
 
+import pytest
+
+from managed_batcher import FAST_L1, wait_working
 from scene import cl, scenario
 
 
@@ -84,3 +88,46 @@ def forks_and_versions_are_recorded_once(s):
     assert fork["count"] == fork_s and abs(fork["time_ms"] - 1000 * fork_s) < 500
     s.switch(node, release=2)
     wait_milestone(node, "version", f"{node.name} now runs the execution client op-node-sim.2")
+
+
+def wait_stall(s, subject, timeout):
+    """Returns the newest such record of each member."""
+    found = cl.wait_for(lambda: all(each := [records(n, "safe_head_stall", subject) for n in s.c.nodes]) and each,
+                        timeout, f"the record '{subject}' of the safe head on every member", 0.5)
+    return [each[-1] for each in found]
+
+
+@scenario(flags=["--healthcheck.safe-interval=6"], batchers={"candidates": ()}, sim=FAST_L1)
+def a_safe_head_stall_outlasts_restarts(s):
+    """An unmanaged op-batcher lands nothing, while leadership moves and all members restart."""
+    b = s.c.batchers
+    b.start_unmanaged()
+    b.wait_safe(s.c.wait_sequencer())
+    began_ms = 1000 * time.time()
+    b.switch("unmanaged", not_landing=1)
+    ongoing = wait_stall(s, "ongoing", 30)
+    s.restart_in_turn()
+    b.switch("unmanaged")
+    for first, end in zip(ongoing, wait_stall(s, "ended", 30)):
+        assert first["head"] == end["head"] == ongoing[0]["head"] and end["detail"] == "no_batches"
+        assert abs(end["time_ms"] - end["duration_us"] / 1000 - began_ms) < 4000
+    assert all(len(records(n, "safe_head_stall")) == 2 for n in s.c.nodes)
+
+
+@pytest.mark.nightly
+@scenario(batchers={}, sim=FAST_L1)
+def a_managed_op_batcher_moves_and_fails(s):
+    """A planned move is only a milestone. A failure everywhere is a stall within two minutes."""
+    holder, lead = wait_working(s), s.c.wait_sequencer()
+    type_as("alice", lead, "batcher", "move")
+    heir = wait_working(s, not_this=holder)
+    assert milestones(lead, "batcher")[-1] == (
+        f"op-batcher moved from {holder.name} to {heir.name}: an operator has moved or restarted it", "alice")
+    assert not records(lead, "safe_head_stall")
+    for node in s.c.nodes:
+        s.c.batchers.switch(node, fail_start=1)
+    os.kill(s.c.batchers.running()[heir.name], signal.SIGKILL)
+    assert {e["detail"] for e in wait_stall(s, "ongoing", 100)} == {"batcher_not_running"}
+    for node in s.c.nodes:
+        s.c.batchers.switch(node)
+    wait_stall(s, "ended", 60)
