@@ -10,7 +10,9 @@ DEFINITIONS = RULES.parents[2] / "rpcd/findings/findings.def"
 SEVERITIES = {"page": "critical", "ticket": "warning", "reminder": "warning"}
 # These also need other metrics, and have their tests in situations.py.
 NEED_MORE = {"OpConductorL1EndpointUseless", "OpConductorL1EndpointBehind", "OpConductorHalted"}
-MINUTES = 122  # exceeds the longest "for"
+MINUTES = 124  # exceeds the longest "for"
+STEP_MINUTES = 4  # Prometheus forgets a sample after five.
+STEPS = MINUTES // STEP_MINUTES
 
 
 def expect(expression, label, values):
@@ -25,7 +27,7 @@ def check_every_finding(promtool, directory):
     inputs, checks = [], []
     for response, severity in SEVERITIES.items():
         jobs = {f"{code}-{response}": code for code in codes}
-        inputs += [finding(code, response, f"1x{MINUTES}", "a", reporter, job)
+        inputs += [finding(code, response, f"1x{STEPS}", "a", reporter, job)
                    for job, code in jobs.items() for reporter in "ab"]
         # A page may have a warning beside it, as a fork has, but anything else is a single alert.
         wanted = ',severity="critical"' if response == "page" else ""
@@ -33,10 +35,11 @@ def check_every_finding(promtool, directory):
         checks.append(expect(f'count by (job) (max_over_time({firing}{wanted}}}[{MINUTES}m]))', "job", jobs))
         checks.append(expect(f'group by (job) ({firing},severity="{severity}"}})', "job", jobs))
     for code in ("rollup_config_differs", "execution_fork_differs"):
-        inputs += fork_in(f"80000-60x{MINUTES}", f"{code}-page")
+        inputs += fork_in(f"80000x{STEPS}", f"{code}-page")
     selecting = set(re.findall(r"alert: (\w+)\n\s+expr: .*op_conductor_finding", RULES.read_text())) - NEED_MORE
     checks.append(expect('group by (alertname) (ALERTS{alertstate="firing"})', "alertname", selecting))
-    run_promtool(promtool, situation("every finding fires an alert", inputs, *checks, interval="1m"), directory)
+    test = situation("every finding fires an alert", inputs, *checks, interval=f"{STEP_MINUTES}m")
+    run_promtool(promtool, test, directory)
     print(f"each of the {len(codes)} findings fires one alert for each of the {len(SEVERITIES)} responses", flush=True)
 
 
