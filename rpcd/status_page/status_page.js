@@ -49,9 +49,9 @@
       .some(r => r.compareBoundaryPoints(Range.START_TO_END, part) >= 0 && r.compareBoundaryPoints(Range.END_TO_START, part) <= 0);
   }
   // Returns whether a change has to wait, because it would destroy what the reader is about to copy. The outdated text
-  // is marked meanwhile. The headline never waits.
+  // is marked meanwhile. The headline and the notes about loading never wait.
   function holds(node, start, end) {
-    if (node.parentNode.id === 'verdict' || !isSelected(node, start, end)) return false;
+    if (node.parentNode.matches('#verdict, #live, .problem') || !isSelected(node, start, end)) return false;
     (node instanceof Text ? node.parentNode : node).setAttribute('data-held', '');
     return true;
   }
