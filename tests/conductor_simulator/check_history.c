@@ -54,9 +54,13 @@ static uint64_t find_limit_ms(const struct host *h)
     return 2 * later(h->world->block_time_ms, earlier(inspect_block_time_ms(h->conductor), 1000));
 }
 
-void check_history_note_acknowledged(struct host *h, uint64_t number)
+void check_history_note_acknowledged(struct host *h, uint64_t number, bool is_late)
 {
     struct true_history *t = &h->world->history;
+    if (is_late) { /* It is no progress: the sequencer that has built it belongs to an earlier term. */
+        t->current.unacknowledged++;
+        return;
+    }
     t->current.end_ms = h->world->now_ms;
     t->current.number = number;
     t->current.builder = h;

@@ -240,7 +240,7 @@ static void follow_old_blocks(struct stall *s, const struct stall_input *in, con
     const struct gap before = s->gap;
     const int64_t at_ms = (int64_t)run->last_ms, expected_ms = before.since_ms + in->block_time_ms;
     const bool was_seen = before.basis == STALL_BASIS_SEEN;
-    /* A leader commits its last block before it transfers leadership, and has then reported the gap itself. */
+    /* The gap before the last block of a leader that has transferred leadership is that leader's to report. */
     const bool follows_transfer =
         in->is_elected && in->election.election == ELECTION_TRANSFER && run->term + 1 == in->term;
     const bool may_be_in_flight = in->is_elected && !follows_transfer && run->last.number <= before.head.number + 1;
@@ -299,6 +299,9 @@ struct stall_result stall_follow_run(struct stall *s, const struct stall_input *
     if (run->source == HEAD_SOURCE_MOVE) {
         result = follow_move(s, in, run);
     } else if (run->source == HEAD_SOURCE_OLD) {
+        /* This node's successor cannot tell that only it has committed the block, and reports nothing. */
+        if (s->has_transferred && run->term == s->led_term && run->term + 1 == in->term)
+            result = end_stall(s, in, &s->gap, (int64_t)run->first_ms);
         follow_old_blocks(s, in, run);
     } else {
         if (is_new_run && run->source == HEAD_SOURCE_OWN)
@@ -333,6 +336,12 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
 
 struct stall_result stall_update(struct stall *s, const struct stall_input *in)
 {
+    if (in->is_leader) {
+        s->led_term = in->term;
+        s->has_transferred = false;
+    } else if (in->election.election == ELECTION_TRANSFER && in->term <= s->led_term + 1) {
+        s->has_transferred = true;
+    }
     if (in->node_number == s->gap.head.number)
         s->quiet_ms = in->node_ms;
     if (in->node_number != 0)
