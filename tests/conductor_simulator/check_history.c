@@ -158,7 +158,7 @@ static void check_stall_is_real(struct world *w, const struct seen_record *s)
     uint64_t real_ms = overlap_ms(&last, s);
     for (const struct true_gap *gap = t->gaps; gap < t->gaps + t->gap_count; gap++)
         if (gap->end_ms - gap->begin_ms > w->block_time_ms + EXACT_MS)
-            real_ms = later(real_ms, overlap_ms(gap, s));
+            real_ms += overlap_ms(gap, s); /* An acknowledgement that comes long after its commit divides a stall. */
     /* An estimate includes how far the chain was behind the clock. After a failover, the last block counts as on time.
      */
     const uint64_t length_ms = s->end_ms - s->begin_ms;

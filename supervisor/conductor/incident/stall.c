@@ -243,7 +243,8 @@ static void follow_old_blocks(struct stall *s, const struct stall_input *in, con
     /* The gap before the last block of a leader that has transferred leadership is that leader's to report. */
     const bool follows_transfer =
         in->is_elected && in->election.election == ELECTION_TRANSFER && run->term + 1 == in->term;
-    const bool may_be_in_flight = in->is_elected && !follows_transfer && run->last.number <= before.head.number + 1;
+    const bool is_next = run->last.number <= before.head.number + 1;
+    const bool may_be_in_flight = in->is_elected && !follows_transfer && is_next;
     const bool was_overdue = is_stall_at(&before, in, at_ms - in->block_time_ms);
     /* The block that was in flight when the quorum was lost does not end a stall: the next leader commits it, but its
      * op-node may be far from building another. */
@@ -257,9 +258,10 @@ static void follow_old_blocks(struct stall *s, const struct stall_input *in, con
     const bool is_seen = was_seen && (may_be_in_flight || is_timely || (follows_transfer && !in->is_halted));
     s->ended = before;
     s->ended_length_ms = at_ms - before.since_ms;
-    note_blocks(s, in, run,
-                (struct gap){.since_ms = is_seen && may_be_in_flight && expected_ms < at_ms ? expected_ms : at_ms,
-                             .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
+    note_blocks(
+        s, in, run,
+        (struct gap){.since_ms = is_seen && is_next && !follows_transfer && expected_ms < at_ms ? expected_ms : at_ms,
+                     .basis = is_seen ? STALL_BASIS_SEEN : STALL_BASIS_NONE});
 }
 
 /* Measures the gap before the first block of a run that this node has built. */
