@@ -32,6 +32,7 @@ struct channels {
     struct ring_view ring;
     struct event_file *events_file;  /* NULL until MSG_EVENT_RING has arrived. */
     struct event_file *history_file; /* NULL until MSG_HISTORY_RING has arrived. */
+    struct event_file *copies_file;  /* NULL until MSG_COPIES_RING has arrived. */
     bool ring_open;
     bool has_dropped_update; /* A message to the supervisor was dropped because the queue was full. */
 };
@@ -228,6 +229,9 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
     case MSG_HISTORY_RING:
         start_event_file(channels->node, msg->fd, HISTORY_FILE_SUFFIX, &channels->history_file);
         return 0;
+    case MSG_COPIES_RING:
+        start_event_file(channels->node, msg->fd, COPIES_FILE_SUFFIX, &channels->copies_file);
+        return 0;
     case MSG_PAGE: /* Consensus does not read the shared pages of other processes. */
         return 0;
     case MSG_TRANSFER:
@@ -287,6 +291,7 @@ void channels_free(struct channels *channels)
     close_rpcd(channels);
     chan_poll_close(&channels->supervisor);
     event_file_stop(channels->history_file);
+    event_file_stop(channels->copies_file);
     event_file_stop(channels->events_file);
     free(channels);
 }

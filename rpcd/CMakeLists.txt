@@ -17,11 +17,17 @@ file(GLOB OC_RPCD_COMMIT_SOURCES CONFIGURE_DEPENDS commit/*.c)
 add_library(oc_rpcd_commit STATIC ${OC_RPCD_COMMIT_SOURCES})
 target_link_libraries(oc_rpcd_commit PUBLIC oc_shared)
 
+# The review of the history does no I/O either.
+file(GLOB OC_HISTORY_SOURCES CONFIGURE_DEPENDS history/*.c)
+list(FILTER OC_HISTORY_SOURCES EXCLUDE REGEX "_json\\.c$")
+add_library(oc_history STATIC ${OC_HISTORY_SOURCES})
+target_link_libraries(oc_history PUBLIC oc_findings)
+
 file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c core/*.c status/*.c rpc/*.c methods/*.c metrics/*.c shadow/*.c
-     status_page/*.c)
+     status_page/*.c history/*_json.c history_copies/*.c)
 list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
 add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
-target_link_libraries(oc_rpcd PUBLIC oc_rpcd_commit oc_findings oc_outbound oc_http oc_loop
+target_link_libraries(oc_rpcd PUBLIC oc_rpcd_commit oc_history oc_findings oc_outbound oc_http oc_loop
                                      PkgConfig::CJSON PkgConfig::CRYPTO)
 
 add_executable(op-conductor-rpcd main.c)

@@ -87,7 +87,8 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
     }
     /* Protect the status page from DNS rebinding (web_origins.h). This is needed only without authentication, because a
      * browser does not send the token to an attacker's host name. */
-    const bool is_for_page = app->config.status_page != 0 && status_page_is_wanted(req);
+    const bool is_for_page =
+        app->config.status_page != 0 && (status_page_is_wanted(req) || status_page_wants_history(req));
     if (!app->credentials.is_required && is_for_page && !is_own_host(app, req))
         return refuse(
             app, req, REFUSED_WEB_PAGE,

@@ -89,6 +89,8 @@ static int on_supervisor_message(void *ctx, struct chan_msg *msg)
         return status_map_events(&app->status.events, msg->fd);
     case MSG_HISTORY_RING:
         return status_map_events(&app->status.history, msg->fd);
+    case MSG_COPIES_RING:
+        return status_map_events(&app->status.copies, msg->fd);
     case MSG_LISTENER:
         return http_servers_add_listener(app, msg);
     case MSG_ADMIN_RESULT:

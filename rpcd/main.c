@@ -4,6 +4,7 @@
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/dispatch_messages.h"
+#include "rpcd/history_copies/copier.h"
 #include "rpcd/http_servers.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/methods/methods.h"
@@ -67,7 +68,9 @@ static int build(struct rpcd *app)
     app->metrics = metrics_new(&app->status);
     app->commits = commits_new(app);
     app->payload_readers = payload_readers_new(app);
-    if (app->metrics == NULL || app->commits == NULL || app->payload_readers == NULL || http_servers_init(app) < 0)
+    app->history_copier = history_copier_new(app);
+    if (app->metrics == NULL || app->history_copier == NULL || app->commits == NULL || app->payload_readers == NULL ||
+        http_servers_init(app) < 0)
         return -1;
     struct memory_budget *answer_budget = http_server_answer_budget(app->rpc_server);
     app->client = outbound_new(&app->loop, &(struct outbound_options){.reply_max_bytes = BUDGET_PROXY_ANSWER_BYTES,

@@ -2,6 +2,7 @@
 
 #include "rpcd/admit_request.h"
 #include "rpcd/core/rpcd.h"
+#include "rpcd/methods/cluster_history.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/metrics/call_metrics.h"
 #include "rpcd/probes.h"
@@ -69,15 +70,6 @@ static void serve_commit(struct rpcd *app, struct http_request *req, unsigned ac
         commit_binary(app, req);
 }
 
-/* The status page may only send GET requests (admit_request.c), so this route asks the members for it. */
-static void serve_history(struct rpcd *app, struct http_request *req, const struct caller *caller)
-{
-    struct text calls = {0};
-    status_page_put_history_calls(&app->status, &calls);
-    http_request_add_header(req, "Cache-Control: no-store\r\n");
-    rpc_serve_text(&app->rpc, req, caller, &calls);
-}
-
 static void serve_leader_probe(struct rpcd *app, struct http_request *req)
 {
     sightings_note_leader_probe(app);
@@ -110,7 +102,7 @@ static void serve(void *ctx)
     else if (app->config.status_page != 0 && status_page_is_wanted(req))
         status_page_serve(&app->status, &app->event_stream, req);
     else if (app->config.status_page != 0 && status_page_wants_history(req))
-        serve_history(app, req, &caller);
+        cluster_history_serve_page(app, req);
     else if (strcmp(path, "/") == 0)
         serve_root(app, req, &caller);
     else if (strcmp(path, COMMIT_PATH) == 0)

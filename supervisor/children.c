@@ -242,6 +242,11 @@ static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
         broker_on_peer_state(&rt->broker, msg->body, now_ns);
         return 0;
     }
+    if (msg->type == MSG_KEEP_COPIES) {
+        const struct msg_admin_result result = {.rc = recorder_keep_copies(rt->recorder, msg->fd)};
+        (void)worker_channel_send(&rt->channels[CHILD_RPCD], MSG_ADMIN_RESULT, msg->request_id, &result, -1);
+        return 0;
+    }
     if (msg->type == MSG_NODE_LOG) {
         answer_node_log(rt, msg);
         return 0;

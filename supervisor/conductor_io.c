@@ -112,6 +112,12 @@ static void io_record(void *ctx, uint64_t now_ns, struct event_record *record)
     recorder_put(rt->recorder, now_ns, record);
 }
 
+static uint64_t io_history_key(void *ctx)
+{
+    const struct runtime *rt = ctx;
+    return recorder_history_key(rt->recorder);
+}
+
 void conductor_io_fill(struct runtime *rt, struct conductor_io *ret)
 {
     *ret = (struct conductor_io){
@@ -128,5 +134,6 @@ void conductor_io_fill(struct runtime *rt, struct conductor_io *ret)
         .stop_finished = io_stop_finished,
         .wall_ms = io_wall_ms,
         .record = io_record,
+        .history_key = io_history_key,
     };
 }

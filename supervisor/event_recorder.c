@@ -6,7 +6,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
-#include "shared/events/event_ring.h"
+#include "shared/events/history_record.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,21 +20,21 @@
 #define REPEAT_COUNTERS 64
 
 struct repeat_counter {
-    uint64_t key; /* A hash of the event's kind, code, subject and text, or 0 if the counter is unused. */
+    uint64_t key; /* A hash of the event's kind, code, subject, text and caller, or 0 if the counter is unused. */
     uint64_t last_ns;
     uint32_t count;
 };
 
 struct recorder {
-    struct event_ring *ring, *history;
-    bool has_history; /* The history has at least one record. */
+    struct event_ring *ring, *history, *copies;
+    uint64_t history_key; /* The key of the history's newest record, or HISTORY_KEY_NONE. */
     const char *previous_run;
     struct repeat_counter table[REPEAT_COUNTERS];
 };
 
 /* ---- events of earlier runs ---- */
 
-static int read_file(const char *path, unsigned char *image)
+static int read_file(const char *path, unsigned char *image, size_t bytes)
 {
     /* O_NOFOLLOW, O_NONBLOCK and the S_ISREG check below keep the supervisor from following a link or blocking on a
      * pipe. */
@@ -43,10 +43,10 @@ static int read_file(const char *path, unsigned char *image)
     if (fd < 0)
         return -errno;
     int rc = fstat(fd, &st) < 0 ? -errno : 0;
-    if (rc == 0 && (!S_ISREG(st.st_mode) || (uint64_t)st.st_size != EVENT_FILE_BYTES))
+    if (rc == 0 && (!S_ISREG(st.st_mode) || (uint64_t)st.st_size != bytes))
         rc = OC_ECORRUPT;
     if (rc == 0)
-        rc = fd_pread_all(fd, image, EVENT_FILE_BYTES, 0);
+        rc = fd_pread_all(fd, image, bytes, 0);
     fd_close(&fd);
     return rc;
 }
@@ -73,19 +73,27 @@ static const char *describe_previous_run(const struct event_ring *ring)
     return text;
 }
 
-/* Returns whether the file has any event. */
-static bool load(struct event_ring *ring, const char *storage_dir, const char *suffix)
+static void load(struct event_ring *ring, const char *storage_dir, const char *suffix)
 {
     char path[PATH_MAX];
-    unsigned char *image = malloc(EVENT_FILE_BYTES);
+    const size_t bytes = EVENT_FILE_BYTES_FOR(event_ring_slots(ring));
+    unsigned char *image = malloc(bytes);
     snprintf(path, sizeof path, "%s%s", storage_dir, suffix);
-    int rc = image != NULL ? read_file(path, image) : -ENOMEM;
+    int rc = image != NULL ? read_file(path, image, bytes) : -ENOMEM;
     if (rc == 0)
-        rc = event_ring_load(ring, image, EVENT_FILE_BYTES);
+        rc = event_ring_load(ring, image, bytes);
     free(image);
     if (rc < 0 && rc != -ENOENT)
         LOG_WARN("Cannot read the events of earlier runs: starting without them", LOG_S("file", path), LOG_E(rc));
-    return rc > 0;
+}
+
+static uint64_t find_newest_key(const struct event_ring *history)
+{
+    struct event_reader *reader = event_reader_open(event_ring_fd(history));
+    struct event_record r;
+    const bool is_found = reader != NULL && event_reader_get(reader, event_reader_newest(reader), &r) == 0;
+    event_reader_close(reader);
+    return is_found ? history_key_of(&r) : HISTORY_KEY_NONE;
 }
 
 struct recorder *recorder_new(const char *storage_dir)
@@ -95,12 +103,15 @@ struct recorder *recorder_new(const char *storage_dir)
         return NULL;
     rec->ring = event_ring_new();
     rec->history = event_ring_new();
-    if (rec->ring == NULL || rec->history == NULL) {
+    rec->copies = event_ring_new_for_copies();
+    if (rec->ring == NULL || rec->history == NULL || rec->copies == NULL) {
         recorder_free(rec);
         return NULL;
     }
-    (void)load(rec->ring, storage_dir, EVENT_FILE_SUFFIX);
-    rec->has_history = load(rec->history, storage_dir, HISTORY_FILE_SUFFIX);
+    load(rec->ring, storage_dir, EVENT_FILE_SUFFIX);
+    load(rec->history, storage_dir, HISTORY_FILE_SUFFIX);
+    load(rec->copies, storage_dir, COPIES_FILE_SUFFIX);
+    rec->history_key = find_newest_key(rec->history);
     rec->previous_run = describe_previous_run(rec->ring);
     return rec;
 }
@@ -111,6 +122,7 @@ void recorder_free(struct recorder *rec)
         return;
     event_ring_free(rec->ring);
     event_ring_free(rec->history);
+    event_ring_free(rec->copies);
     free(rec);
 }
 
@@ -122,6 +134,32 @@ int recorder_fd(const struct recorder *rec)
 int recorder_history_fd(const struct recorder *rec)
 {
     return event_ring_fd(rec->history);
+}
+
+int recorder_copies_fd(const struct recorder *rec)
+{
+    return event_ring_fd(rec->copies);
+}
+
+uint64_t recorder_history_key(const struct recorder *rec)
+{
+    return rec != NULL ? rec->history_key : HISTORY_KEY_NONE;
+}
+
+int recorder_keep_copies(struct recorder *rec, int fd)
+{
+    uint64_t bytes;
+    int rc = rec != NULL ? fd_check_sealed(fd, F_SEAL_SHRINK | F_SEAL_WRITE, &bytes) : -ENOMEM;
+    if (rc == 0 && bytes > (uint64_t)HISTORY_RECORDS_PER_FETCH * EVENT_RECORD_BYTES)
+        rc = OC_EPROTO;
+    for (uint64_t at = 0; rc == 0 && at < bytes; at += EVENT_RECORD_BYTES) {
+        struct event_record r;
+        if (fd_pread_all(fd, &r, sizeof r, at) != 0 || !history_record_is_valid(&r))
+            rc = OC_EPROTO;
+        else if (event_ring_put(rec->copies, &r) == 0)
+            rc = -ENOMEM;
+    }
+    return rc;
 }
 
 bool recorder_follows_unclean_end(const struct recorder *rec)
@@ -163,6 +201,10 @@ static uint64_t key_of(const struct event_record *r)
     /* Holes differ only in their blocks. Without this, a ninth hole soon after eight others would be left out. */
     if (r->kind == RECORDED_HOLE || r->kind == RECORDED_HOLE_END)
         what = crc32c(what, &r->count, sizeof r->count);
+    /* One caller's repeats must not hide the same request from another. */
+    char by[WHO_SIZE];
+    event_get_by(r, by);
+    what = crc32c(what, by, strlen(by));
     uint32_t why = crc32c(what, r->text, strnlen(r->text, sizeof r->text));
     return ((uint64_t)what << 32 | why) | 1;
 }
@@ -197,7 +239,7 @@ static bool count_repeat(struct recorder *rec, uint64_t now_ns, struct event_rec
 /* The history is never thinned out, because a verdict must not rest on a sample. */
 static void put_in_history(struct recorder *rec, struct event_record r)
 {
-    const bool is_beginning = r.kind == RECORDED_STARTED && !rec->has_history;
+    const bool is_beginning = r.kind == RECORDED_STARTED && rec->history_key == HISTORY_KEY_NONE;
     if (!is_beginning && !event_belongs_in_history(&r))
         return;
     if (is_beginning)
@@ -205,7 +247,16 @@ static void put_in_history(struct recorder *rec, struct event_record r)
     if (r.repeats == 0)
         r.repeats = 1;
     (void)event_ring_put(rec->history, &r);
-    rec->has_history = true;
+    rec->history_key = history_key_of(&r);
+}
+
+/* The other events tell the same in their own way. */
+static bool is_for_history_only(const struct event_record *r)
+{
+    if (r->kind == RECORDED_STALL)
+        return strcmp(r->subject, "repeated") == 0 || strcmp(r->subject, "paused") == 0;
+    return r->kind == RECORDED_MILESTONE &&
+           (strcmp(r->subject, MILESTONE_ORDER) == 0 || strcmp(r->subject, MILESTONE_DEPLOY) == 0);
 }
 
 void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)
@@ -218,8 +269,6 @@ void recorder_put(struct recorder *rec, uint64_t now_ns, struct event_record *r)
         r->wall_ms = wall_ms;
     put_in_history(rec, *r);
     r->wall_ms = wall_ms;
-    const bool is_for_history_only =
-        r->kind == RECORDED_STALL && (strcmp(r->subject, "repeated") == 0 || strcmp(r->subject, "paused") == 0);
-    if (!is_for_history_only && count_repeat(rec, now_ns, r))
+    if (!is_for_history_only(r) && count_repeat(rec, now_ns, r))
         (void)event_ring_put(rec->ring, r);
 }

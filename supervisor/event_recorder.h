@@ -1,6 +1,7 @@
-/* Records the conductor's events and its history in two rings in shared memory (shared/events/event_ring.h). The
- * consensus worker copies the rings to files (consensus/disk/event_file.h), so that the supervisor never waits for a
- * disk. The supervisor reads those files only once, before it starts the workers. */
+/* Records the conductor's events, its history and the copies of the other members' histories in three rings in shared
+ * memory (shared/events/event_ring.h). The consensus worker copies the rings to files (consensus/disk/event_file.h), so
+ * that the supervisor never waits for a disk. The supervisor reads those files only once, before it starts the workers.
+ */
 #ifndef OC_SUPERVISOR_EVENT_RECORDER_H
 #define OC_SUPERVISOR_EVENT_RECORDER_H
 
@@ -23,6 +24,11 @@ struct recorder *recorder_new(const char *storage_dir);
 void recorder_free(struct recorder *rec);    /* Accepts NULL. */
 int recorder_fd(const struct recorder *rec); /* Returns the event ring's fd, which the recorder still owns. */
 int recorder_history_fd(const struct recorder *rec);
+int recorder_copies_fd(const struct recorder *rec);
+/* Returns the key of the history's newest record. Accepts NULL. */
+uint64_t recorder_history_key(const struct recorder *rec);
+/* Adds the history records in a sealed memfd to the copies. Returns 0, OC_EPROTO or -errno. Accepts NULL. */
+int recorder_keep_copies(struct recorder *rec, int fd);
 /* Returns "first start", "the previous run shut down cleanly" or "the previous run did not shut down cleanly". */
 const char *recorder_describe_previous_run(const struct recorder *rec);
 /* Returns whether the previous run did not shut down cleanly. If `rec` is NULL, that is assumed. */

@@ -149,6 +149,7 @@ static void fill_broker(struct runtime *rt)
     rt->broker.page_fd = page_fd(rt->page);
     rt->broker.events_fd = rt->recorder != NULL ? recorder_fd(rt->recorder) : -1;
     rt->broker.history_fd = rt->recorder != NULL ? recorder_history_fd(rt->recorder) : -1;
+    rt->broker.copies_fd = rt->recorder != NULL ? recorder_copies_fd(rt->recorder) : -1;
     rt->broker.admin_fd = rt->admin.fd;
 }
 

@@ -51,28 +51,34 @@ static void fail(struct event_file *f, int rc)
     LOG_WARN("Events are kept in memory only: their file cannot be written", LOG_S("file", f->path), LOG_E(rc));
 }
 
-/* Builds the whole event file in `image`: the header, and then the ring's slots. A slot without a record is all
- * zero. */
-static void fill_image(const struct event_reader *ring, uint64_t newest, uint8_t *image)
+/* Makes the file equal to the ring. `image` has the file's contents. Only the slots that differ are written, because
+ * commits share the disk with this file. */
+static int write_differences(struct event_file *f, const uint8_t *image)
 {
-    memset(image, 0, EVENT_FILE_BYTES);
-    event_header_make(image);
-    for (uint64_t sequence = newest > EVENT_SLOTS ? newest - EVENT_SLOTS + 1 : 1; sequence <= newest; sequence++) {
+    const unsigned slots = event_reader_slots(f->ring);
+    const uint64_t newest = event_reader_newest(f->ring), oldest = newest > slots ? newest - slots + 1 : 1;
+    int rc = 0;
+    for (uint64_t sequence = oldest; sequence < oldest + slots && rc == 0; sequence++) {
+        const size_t offset = (event_slot_of(sequence, slots) + 1) * EVENT_RECORD_BYTES;
         struct event_record r;
-        if (event_reader_get(ring, sequence, &r) == 0)
-            memcpy(image + (event_slot_of(sequence) + 1) * EVENT_RECORD_BYTES, &r, sizeof r);
+        if (event_reader_get(f->ring, sequence, &r) != 0)
+            memset(&r, 0, sizeof r);
+        if (memcmp(image + offset, &r, EVENT_RECORD_BYTES) != 0)
+            rc = disk_file_write_at(f->fd, &r, sizeof r, offset);
     }
+    f->copied = newest;
+    return rc;
 }
 
 /* Checks the header and size of an existing event file. Returns 0, OC_EVERSION or OC_ECORRUPT. */
-static int check_file(int fd)
+static int check_file(int fd, unsigned slots)
 {
     unsigned char header[EVENT_RECORD_BYTES];
     struct stat st;
     if (fd < 0 || fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || fd_pread_all(fd, header, sizeof header, 0) != 0)
         return OC_ECORRUPT;
-    int rc = event_header_check(header);
-    return rc == 0 && (uint64_t)st.st_size != EVENT_FILE_BYTES ? OC_ECORRUPT : rc;
+    int rc = event_header_check(header, slots);
+    return rc == 0 && (uint64_t)st.st_size != EVENT_FILE_BYTES_FOR(slots) ? OC_ECORRUPT : rc;
 }
 
 /* Writes the whole ring to the file. A valid file is overwritten in place, which works even on a full disk. A missing
@@ -80,35 +86,40 @@ static int check_file(int fd)
 static int write_file(struct event_file *f, uint8_t *image)
 {
     char temporary[PATH_MAX + 8];
-    uint64_t newest = event_reader_newest(f->ring);
+    const unsigned slots = event_reader_slots(f->ring);
+    const size_t bytes = EVENT_FILE_BYTES_FOR(slots);
     /* O_NONBLOCK prevents a hang if the path is a named pipe. */
     f->fd = open(f->path, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (f->fd < 0 && errno != ENOENT)
         return -errno;
-    int rc = check_file(f->fd);
+    int rc = check_file(f->fd, slots);
     if (rc == OC_EVERSION)
         return rc;
-    bool is_new = rc != 0;
+    bool is_new = rc != 0 || fd_pread_all(f->fd, image, bytes, 0) != 0;
     if (is_new) {
         fd_close(&f->fd);
         snprintf(temporary, sizeof temporary, "%s.tmp", f->path);
         f->fd = open(temporary, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0640);
         if (f->fd < 0)
             return -errno;
+        memset(image, 0, bytes);
+        event_header_make(image, slots);
+        rc = -posix_fallocate(f->fd, 0, (off_t)bytes);
     }
-    fill_image(f->ring, newest, image);
-    rc = disk_file_write_at(f->fd, image, EVENT_FILE_BYTES, 0);
+    if (rc == 0 && is_new)
+        rc = disk_file_write_at(f->fd, image, EVENT_RECORD_BYTES, 0);
+    if (rc == 0)
+        rc = write_differences(f, image);
     if (rc == 0 && (fdatasync(f->fd) < 0 || (is_new && rename(temporary, f->path) < 0)))
         rc = -errno;
     if (rc < 0 && is_new)
         (void)unlink(temporary);
-    f->copied = newest;
     return rc;
 }
 
 static void open_file(struct event_file *f)
 {
-    uint8_t *image = malloc(EVENT_FILE_BYTES);
+    uint8_t *image = malloc(EVENT_FILE_BYTES_FOR(event_reader_slots(f->ring)));
     int rc = image == NULL ? -ENOMEM : write_file(f, image);
     free(image);
     if (rc < 0)
@@ -121,13 +132,14 @@ static void copy(struct event_file *f)
 {
     uint64_t newest = event_reader_newest(f->ring);
     struct event_record r;
-    if (f->copied + EVENT_SLOTS < newest)
-        f->copied = newest - EVENT_SLOTS; /* The ring has already overwritten the older records. */
+    const unsigned slots = event_reader_slots(f->ring);
+    if (f->copied + slots < newest)
+        f->copied = newest - slots; /* The ring has already overwritten the older records. */
     while (f->copied < newest) {
         uint64_t sequence = f->copied + 1;
         int rc = 0;
         if (event_reader_get(f->ring, sequence, &r) == 0)
-            rc = disk_file_write_at(f->fd, &r, sizeof r, (event_slot_of(sequence) + 1) * EVENT_RECORD_BYTES);
+            rc = disk_file_write_at(f->fd, &r, sizeof r, (event_slot_of(sequence, slots) + 1) * EVENT_RECORD_BYTES);
         if (rc < 0) {
             fail(f, rc);
             return;

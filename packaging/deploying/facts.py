@@ -34,8 +34,7 @@ class Server:
     is_witness: bool
     is_reachable: bool
     sequences: bool
-    disk_ms: int
-    log_lag_ms: int
+    holds_up_commits: bool  # It answers, but the conductor has found another fault.
     gossip: str  # Empty if its release does not report that.
     published_nothing: bool
     version: str  # Empty if it has not connected, or if its release does not report that.
@@ -151,11 +150,14 @@ def parse_server(server: dict[str, Any]) -> Server:
     is_heard = server.get("connected", True) and age_ms is not None and age_ms < CONTACT_MS
     report = server.get("record") or {}
     failover = report.get("failover") or {}
+    # Releases up to 0.6.0 send only the measurements, and have these limits.
+    was_slow = (report.get("disk_ms") or 0) >= 10_000 or (server.get("log_lag_ms") or 0) > 10_000
+    holds_up = server["fault"] not in ("none", "unreachable") if "fault" in server else was_slow
     return Server(name=server["id"], address=server["addr"], is_voter=server["suffrage"] == VOTER,
                   is_replica=bool(server.get("replica")), is_reachable=bool(server.get("reachable", is_heard)),
                   is_witness=report.get("ready_reason") == "witness",
-                  sequences=bool(report.get("sequencing")), disk_ms=report.get("disk_ms") or 0,
-                  log_lag_ms=server.get("log_lag_ms") or 0, gossip=failover.get("gossip", ""),
+                  sequences=bool(report.get("sequencing")), holds_up_commits=holds_up,
+                  gossip=failover.get("gossip", ""),
                   published_nothing=bool(failover.get("unpublished")), version=server.get("version", ""))
 
 

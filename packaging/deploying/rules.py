@@ -11,8 +11,6 @@ import re
 from deploying.hosts import MAX_MEMBERS, Host
 from deploying.syntax import MANUAL
 
-DISK_HANG_MS = 10_000  # Releases before 0.5.0 call a member with such a write "ready".
-LOG_LAG_MS = 10_000  # The readiness reason does not show the lag of a member that is also paused or unhealthy.
 SYNCED_BLOCKS = 10  # The hosts are asked at slightly different times.
 OLDER_THAN_REPLICAS = re.compile(r"(?<![\d.])0\.[1-4]\.\d")  # in a version, or in the name of a package
 
@@ -23,8 +21,7 @@ class Member:
     is_voter: bool
     is_alive: bool
     sequences: bool
-    disk_hangs: bool
-    log_lags: bool
+    works: bool  # Its vote helps to commit blocks.
     gossip: str  # Empty if its release does not report that.
     published_nothing: bool
     version: str  # Empty if it has not connected, or if its release does not report that.
@@ -53,8 +50,7 @@ def find_members(hosts: list[Host], replicas: bool = False) -> dict[str, Member]
         is_alive = server.name == observer.name or server.is_reachable
         members[server.name] = Member(server.address, server.is_voter, is_alive,
                                       sequences=is_alive and server.sequences,
-                                      disk_hangs=server.disk_ms >= DISK_HANG_MS,
-                                      log_lags=server.log_lag_ms > LOG_LAG_MS, gossip=server.gossip,
+                                      works=is_alive and not server.holds_up_commits, gossip=server.gossip,
                                       published_nothing=server.published_nothing, version=server.version)
     return members
 
@@ -291,7 +287,7 @@ def obstacle_to_restart(host: Host, hosts: list[Host], had_leader: bool) -> str:
         if not (other.is_well if host.is_well else other.leader):
             return f"{other.name} {describe_sync(other, hosts) or f'is not ready: {other.condition}'}"
     voters = {name for name, member in members.items() if member.is_voter}
-    dead = {name for name in voters if not members[name].is_alive or members[name].disk_hangs or members[name].log_lags}
+    dead = {name for name in voters if not members[name].works}
     if (dead or is_sequencing(hosts)) and 2 * len(voters - dead - {host.name}) <= len(voters):
         return "the other voters are no majority" + (f" without {' and '.join(sorted(dead))}" if dead else "")
     # The last ready voter is the only failover target. Without a sequencer, it is the only hope beside a hold-down.

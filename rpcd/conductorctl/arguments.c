@@ -238,6 +238,9 @@ int arguments_check(const struct command *c, struct ctl_request *req)
     const char *problem = read_since(c, req);
     if (problem != NULL)
         return refuse(req, "--since %s", problem);
+    problem = req->until != NULL ? since_parse(req->until, clock_wall_ms(), &req->until_ms) : NULL;
+    if (problem != NULL)
+        return refuse(req, "--until %s", problem);
     for (unsigned i = 0; i < req->word_count; i++) {
         char label[CTL_LABEL_SIZE];
         find_label(c->args, i, label);

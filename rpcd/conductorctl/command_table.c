@@ -22,13 +22,13 @@ const struct command command_table[] = {
      .description = "Lists the name and consensus address of every member, whether it is a voter or a non-voter (shown "
                     "as `standby`), and the membership version, which increases with each membership change.",
      .examples = "conductorctl members", .manual = "everyday.md#add-or-remove-a-member"},
-    {"history", "", 0, 0, 0, METHOD_HISTORY, ctl_history,
+    {"history", "", 0, 0, 0, METHOD_CLUSTER_HISTORY, ctl_history,
      .summary = "show failovers, stalls and lost blocks, with a verdict",
-     .description = "Prints a line for each change of sequencer, stall, hole, rewind and halt of the last 24 hours, or "
-                    "since the time in `--since`. It ends with a verdict, and names each member whose records are "
-                    "missing. The exit code is 0 whatever the verdict.",
+     .description = "Prints a line for each incident, change and order of the last 24 hours, or between `--since` and "
+                    "`--until`. It ends with a verdict, and names each member whose records are missing. The exit code "
+                    "is 0 whatever the verdict.",
      .examples = "conductorctl history --since 12h\n"
-                 "conductorctl history --since 7d --json",
+                 "conductorctl history --since 7d --until 1d --json",
      .manual = "history.md"},
     {"timeline", "", 0, 0, 0, METHOD_EVENTS, ctl_timeline, .summary = "show the events of all members, sorted by time",
      .description = "Merges the events of all reachable members by time, and shows who typed each command. The order "

@@ -72,6 +72,8 @@ struct ctl_request {
     const char *since;                   /* The value of --since, or NULL. */
     bool has_since_time;                 /* That value is a time, and not a sequence number. */
     uint64_t since_ms;                   /* That time, in Unix milliseconds. */
+    const char *until;                   /* The value of --until, or NULL. */
+    uint64_t until_ms;
     /* The value of --limit. This and the next five fields are digit strings, or NULL if the option is absent. */
     const char *limit;
     const char *lines;

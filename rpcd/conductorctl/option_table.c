@@ -40,6 +40,8 @@ const struct ctl_option option_table[] = {
     {"--since", NULL, "TIME", true, FIELD(since), "history, timeline, events",
      "begin at an age such as 12h, or at a date, 'YYYY-MM-DD [HH:MM]'; for timeline and events, a bare number is "
      "the sequence number of an event of this node"},
+    {"--until", NULL, "TIME", true, FIELD(until), "history",
+     "end at an age or a date, written as for --since (default: now)"},
     {"--limit", NULL, "N", false, FIELD(limit), "events, timeline",
      "show N events, at most 1000 (default: the last 100)"},
     {"-n", NULL, "LINES", false, FIELD(lines), "node logs", "number of lines to show (default: 100)"},

@@ -15,7 +15,7 @@ bool since_is_sequence(const char *text)
     return *text != '\0' && text[strspn(text, DIGITS)] == '\0';
 }
 
-static bool parse_age(const char *text, uint64_t *ret_s)
+bool since_parse_age(const char *text, uint64_t *ret_s)
 {
     static const struct {
         char letter;
@@ -74,7 +74,7 @@ const char *since_parse(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 {
     uint64_t age_s;
     time_t date_s;
-    if (parse_age(text, &age_s))
+    if (since_parse_age(text, &age_s))
         *ret_ms = saturating_sub(now_ms, age_s * 1000);
     else if (parse_date(text, &date_s))
         *ret_ms = (uint64_t)date_s * 1000;

@@ -17,6 +17,7 @@ struct channels;
 struct commits;
 struct forwarder;
 struct go_conductor;
+struct history_copier;
 struct payload_readers;
 
 struct rpcd {
@@ -39,6 +40,7 @@ struct rpcd {
     struct payload_readers *payload_readers;
     struct forwarder *forwarder; /* This and `go` are NULL without --shadow.go-rpc. */
     struct go_conductor *go;
+    struct history_copier *history_copier;
     struct metrics *metrics;
     struct http_server *rpc_server;
     struct http_server *metrics_server;

@@ -1,6 +1,7 @@
 #include "rpcd/methods/serve_forwarded_call.h"
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
+#include "rpcd/history_copies/fetch.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
@@ -85,6 +86,18 @@ static void serve(void *ctx)
     rpc_serve_forwarded(&app->rpc, p.call, p.access, who, p.command, on_done, s);
 }
 
+/* A fetch is not signed, because a signature would expire on a member whose clock is wrong. Only members can send one,
+ * and they read the whole Raft log anyway. */
+static void serve_fetch(void *ctx)
+{
+    struct served *s = ctx;
+    size_t len = 0;
+    struct fetch_answer *answer = fetch_serve(&s->app->status, s->msg.request, &len);
+    send_answer(s->app, s->ticket, (const char *)answer, len);
+    free(answer);
+    free(s);
+}
+
 int serve_forwarded_call(struct rpcd *app, const struct chan_msg *msg)
 {
     const struct msg_call *call = msg->body;
@@ -96,6 +109,7 @@ int serve_forwarded_call(struct rpcd *app, const struct chan_msg *msg)
         return 0;
     }
     *s = (struct served){.app = app, .ticket = msg->request_id, .msg = *call};
-    client_queue_add(&app->client_queue, CLIENT_QUEUE_OTHERS, serve, s);
+    client_queue_add(&app->client_queue, CLIENT_QUEUE_OTHERS,
+                     call->len == sizeof(struct fetch_position) ? serve_fetch : serve, s);
     return 0;
 }

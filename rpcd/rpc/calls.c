@@ -37,8 +37,7 @@ struct rpc_exchange {
     /* The result of a single call if it is in a shared buffer. It is sent after `out`, without a copy. */
     struct http_part result;
     struct json_span body;
-    char *own_body; /* The memory of `body`, unless that is the body of `req`. */
-    int count;      /* The number of calls in the body, or -1 if the body is malformed. */
+    int count; /* The number of calls in the body, or -1 if the body is malformed. */
     struct jsonrpc_error error;
 };
 
@@ -111,7 +110,6 @@ static void exchange_finish(struct rpc_exchange *x)
     } else {
         respond_with_text(x);
     }
-    free(x->own_body);
     free(x);
 }
 
@@ -408,7 +406,6 @@ static void refuse_body(struct rpc_exchange *x, int code, const char *message)
     jsonrpc_set_error(&e, code, "%s", message);
     put_response(&x->out, (struct json_span){NULL, 0}, "error", text, jsonrpc_format_error(&e, text));
     text_respond(&x->out, x->req, JSON_TYPE);
-    free(x->own_body);
     free(x);
 }
 
@@ -514,24 +511,6 @@ void rpc_serve(const struct rpc_service *service, struct http_request *req, cons
     } else {
         rpc_serve_with_full_parse(&x->call);
     }
-}
-
-void rpc_serve_text(const struct rpc_service *service, struct http_request *req, const struct caller *caller,
-                    struct text *calls)
-{
-    struct rpc_exchange *x = calls->failed ? NULL : calloc(1, sizeof *x);
-    if (x == NULL) {
-        free(calls->at);
-        http_respond_text(req, 503, "out of memory\n");
-        return;
-    }
-    x->service = service;
-    x->req = req;
-    x->caller = *caller;
-    x->call = (struct rpc_call){.exchange = x, .app = service->app, .start_ns = clock_mono_ns()};
-    x->own_body = calls->at;
-    x->body = (struct json_span){calls->at, calls->len};
-    rpc_serve_with_full_parse(&x->call);
 }
 
 void rpc_serve_forwarded(const struct rpc_service *service, struct json_span text, unsigned access, const char *who,

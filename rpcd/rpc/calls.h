@@ -54,9 +54,6 @@ struct rpc_service {
 /* Serves a JSON-RPC request from an authenticated caller. It must be called from work that the client queue
  * (client_queue.h) runs. */
 void rpc_serve(const struct rpc_service *service, struct http_request *req, const struct caller *caller);
-/* Serves `calls` as if they were the body of the request, and frees them. */
-void rpc_serve_text(const struct rpc_service *service, struct http_request *req, const struct caller *caller,
-                    struct text *calls);
 /* Parses the whole request that `call` belongs to, and serves it without the fast path for commits. */
 void rpc_serve_with_full_parse(struct rpc_call *call);
 /* Receives the JSON-RPC response to a forwarded call, and must free it. `answer` is NULL if memory ran out or the call

@@ -28,6 +28,7 @@ enum method_kind {
     X(STATUS, "conductor_status", "", KIND_OWN, READ, answer_status)                                                   \
     X(EVENTS, "conductor_events", "?uu", KIND_OWN, READ, answer_events)                                                \
     X(HISTORY, "conductor_history", "?uu", KIND_OWN, READ, answer_events)                                              \
+    X(CLUSTER_HISTORY, "conductor_clusterHistory", "?jju", KIND_OWN, READ, answer_cluster_history)                     \
     X(NODE_LOGS, "conductor_nodeLogs", "?uu", KIND_OWN, READ, answer_node_logs)                                        \
     X(HEALTH_STATUS, "health_status", "", KIND_OWN, READ, answer_version)                                              \
     X(RPC_MODULES, "rpc_modules", "", KIND_OWN, READ, answer_modules)                                                  \

@@ -32,6 +32,7 @@ struct status {
     bool is_consensus_down;                    /* The channel to consensus has closed, so its page counts as stale. */
     struct event_reader *events;               /* The event ring, or NULL until the supervisor has sent it. */
     struct event_reader *history;              /* The same for the history. */
+    struct event_reader *copies;               /* The same for the copies of the other members' histories. */
     struct commit_history commits;
     struct failed_commits failed_commits;
     struct shadow_status shadow;

@@ -10,8 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HISTORY_RECORDS_ASKED 24
-
 static const struct file {
     const char *path, *type;
     const unsigned char *text;
@@ -158,30 +156,4 @@ void status_page_serve(const struct status *s, struct event_stream *stream, stru
 bool status_page_wants_history(const struct http_request *req)
 {
     return strcmp(http_request_method(req), "GET") == 0 && strcmp(http_request_path(req), "/history.json") == 0;
-}
-
-static void put_history_call(const char *member, struct text *o)
-{
-    text_put(o, "{\"jsonrpc\":\"2.0\",\"id\":");
-    text_add_json(o, member);
-    text_put(o, ",\"method\":\"conductor_onMember\",\"params\":[");
-    text_add_json(o, member);
-    text_put(o, ",\"conductor_history\",[null,%d]]}", HISTORY_RECORDS_ASKED);
-}
-
-void status_page_put_history_calls(const struct status *s, struct text *o)
-{
-    struct page_consensus consensus;
-    (void)status_read_consensus(s, &consensus);
-    text_put(o, "[");
-    put_history_call(s->config->server_id, o);
-    for (const struct page_server *m = consensus.servers; m < consensus.servers + consensus.server_count; m++) {
-        /* The calls of a batch run one after the other, so a member that does not answer would delay the page. */
-        const bool is_reachable = member_counts_as_reachable(m->is_connected != 0, m->contact_age_ms);
-        if (!is_reachable || strcmp(m->id, s->config->server_id) == 0)
-            continue;
-        text_put(o, ",");
-        put_history_call(m->id, o);
-    }
-    text_put(o, "]");
 }

@@ -15,9 +15,6 @@ void status_page_serve(const struct status *s, struct event_stream *stream, stru
 
 /* Returns whether the request is for /history.json. */
 bool status_page_wants_history(const struct http_request *req);
-/* Writes the batch of JSON-RPC calls whose answer is /history.json. It asks each member for its newest records, and
- * the ID of each call is that member's name. */
-void status_page_put_history_calls(const struct status *s, struct text *out);
 
 /* Opens a JSON object, which the caller closes, and writes these fields: time_ms, status (as conductor_status), level
  * ("good", "warn" or "bad"), verdict (a sentence), states and state_codes (one for each of status.servers),

@@ -102,7 +102,7 @@ enum event_kind {
         EVENT_KIND_COUNT
 };
 
-/* The subjects of milestones. All but the last are also kinds of line in `conductorctl history`. */
+/* The subjects of milestones. All but the last two are also kinds of line in `conductorctl history`. */
 #define MILESTONE_BATCHER "batcher" /* op-batcher has moved. */
 #define MILESTONE_FORK "fork"       /* A hard fork has activated. */
 #define MILESTONE_MEMBERS "members"
@@ -112,6 +112,8 @@ enum event_kind {
 /* The leader is about to transfer leadership on request. `text` is only the caller's reason, which may be empty. The
  * change of sequencer that follows shows it. */
 #define MILESTONE_TRANSFER "transfer"
+/* The version at a member's first start, which later ones are compared with. It gets no line. */
+#define MILESTONE_FIRST_VERSION "first_version"
 
 /* The evidence in an unsafe_head event whose code is not 0. This struct shares its bytes with the text field `detail`
  * of struct event_record, so a release that predates the struct shows only the first field, the voters' names. */
@@ -122,6 +124,8 @@ struct event_evidence {
      * enum evidence_kind give the exact meaning for each kind. */
     struct block_id lost, found;
     uint64_t log_index; /* The log entry that has moved the head. It is 0 in the records of 0.6.0. */
+    /* The first discarded block is not known yet. A later record of the same entry may name fewer blocks. */
+    uint64_t is_upper_bound;
 };
 
 /* The end of a sequencer_change event. This struct shares its bytes with the text field `detail`. */
@@ -139,6 +143,16 @@ struct event_request {
     char params[TEXT_SIZE];
     char by[WHO_SIZE];
     char command[COMMAND_SIZE]; /* The command of conductorctl that made the request, or "". */
+};
+
+/* In a history record (history_record.h), this struct takes the place of the text field `detail`. */
+struct event_origin {
+    char note[WHO_SIZE]; /* The caller of an order, a request or a milestone, or else the name of the cause. */
+    char author[SERVER_ID_SIZE];
+    uint64_t key;
+    uint64_t previous_key;  /* The key of the author's record before this one, or HISTORY_KEY_NONE or _LOST. */
+    uint64_t sequence, run; /* In the author's history. */
+    uint64_t log_index, predecessor_key, is_upper_bound;
 };
 
 struct event_record {
@@ -163,6 +177,7 @@ struct event_record {
         struct event_evidence evidence;
         struct event_request request;
         struct event_change change;
+        struct event_origin origin;
     };
     uint32_t has_cluster_time; /* In the history: `wall_ms` is the time of a majority, and not of one clock. */
     uint32_t checksum;         /* The CRC-32C of all preceding bytes of the record. */

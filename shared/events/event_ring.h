@@ -1,10 +1,11 @@
-/* Events in memory: a ring of the newest EVENT_SLOTS records in a sealed memfd. The supervisor is the only writer. rpcd
+/* Events in memory: a ring of the newest records in a sealed memfd. The supervisor is the only writer. rpcd
  * reads the ring, and consensus copies it to a file.
  *
- * A conductor has two such rings. One has all events, for `conductorctl events`. The other is the history, for
- * `conductorctl history`. It has only the few events that concern the chain, so routine events cannot push them out.
+ * A conductor has three such rings. One has all events, for `conductorctl events`. The second is the history. It has
+ * only the few events that concern the chain, so routine events cannot push them out. The third has copies of the other
+ * members' histories (history_record.h).
  *
- * The writer never blocks and cannot fail: all memory is allocated at the start, and a new record overwrites the oldest
+ * The writer never blocks, and a new record overwrites the oldest
  * one without regard to readers. Readers take no lock. A reader copies a slot, and accepts the copy only if its
  * sequence number is the expected one and its checksum is correct, which detects a concurrent overwrite. The same
  * checks detect records that a crash has torn in the file. */
@@ -14,31 +15,37 @@
 #include "shared/events/event_record.h"
 
 #define EVENT_SLOTS 1024 /* The number of events that the ring and the file hold. */
+#define COPIES_SLOTS (4 * EVENT_SLOTS)
 
 /* ---- the event file ---- */
 
-/* The file has a header, followed by EVENT_SLOTS records. It uses native byte order, because it never leaves its
+/* The file has a header, followed by one record for each slot. It uses native byte order, because it never leaves its
  * machine. */
-#define EVENT_FILE_BYTES ((size_t)EVENT_RECORD_BYTES * (EVENT_SLOTS + 1))
+#define EVENT_FILE_BYTES_FOR(slots) ((size_t)EVENT_RECORD_BYTES * ((slots) + 1))
+#define EVENT_FILE_BYTES EVENT_FILE_BYTES_FOR(EVENT_SLOTS)
 #define EVENT_FILE_VERSION 1
 /* The file is <raft.storage.dir>/<raft.server.id>.events, next to the storage directory. */
 #define EVENT_FILE_SUFFIX ".events"
 /* The history's file lies beside it, and has the same format. Its first record is a copy of the RECORDED_STARTED event
  * with which the history began, whose `code` is 1 if the node had no earlier events. */
 #define HISTORY_FILE_SUFFIX ".history"
+#define COPIES_FILE_SUFFIX ".copies"
 
 /* Returns the slot of the record with this sequence number, which is the same in the file and in the ring. */
-size_t event_slot_of(uint64_t sequence);
+size_t event_slot_of(uint64_t sequence, unsigned slots);
 
 /* Writes the event file's header, which has EVENT_RECORD_BYTES bytes, to `ret_header`. */
-void event_header_make(void *ret_header);
+void event_header_make(void *ret_header, unsigned slots);
 /* Validates an event file's header. Returns 0, OC_EVERSION or OC_ECORRUPT. */
-int event_header_check(const void *header);
+int event_header_check(const void *header, unsigned slots);
 
 /* ---- writer ---- */
 struct event_ring;
-/* Creates an empty ring. Returns NULL on failure, with errno set. */
+/* Creates an empty ring of EVENT_SLOTS slots. Returns NULL on failure, with errno set. */
 struct event_ring *event_ring_new(void);
+/* The same with COPIES_SLOTS slots. Most clusters never fill those, so their memory is allocated when they are used. */
+struct event_ring *event_ring_new_for_copies(void);
+unsigned event_ring_slots(const struct event_ring *g);
 void event_ring_free(struct event_ring *g);    /* Accepts NULL. */
 int event_ring_fd(const struct event_ring *g); /* Returns the fd to send to readers. The ring still owns it. */
 
@@ -46,7 +53,8 @@ int event_ring_fd(const struct event_ring *g); /* Returns the fd to send to read
  * the first event_ring_put. Returns the number of loaded records, OC_ECORRUPT or OC_EVERSION. */
 int event_ring_load(struct event_ring *g, const void *file, size_t len);
 
-/* Sets the record's sequence, run and checksum, stores it, and wakes the readers. Returns the sequence. */
+/* Sets the record's sequence, run and checksum, stores it, and wakes the readers. Returns the sequence, or 0 if a ring
+ * for copies gets no memory. */
 uint64_t event_ring_put(struct event_ring *g, struct event_record *r);
 
 /* ---- reader ---- */
@@ -55,6 +63,7 @@ struct event_reader;
  * set. */
 struct event_reader *event_reader_open(int fd);
 void event_reader_close(struct event_reader *g); /* Accepts NULL. */
+unsigned event_reader_slots(const struct event_reader *g);
 /* Returns the sequence number of the newest record, or 0 if the ring is empty. */
 uint64_t event_reader_newest(const struct event_reader *g);
 /* Returns the lowest sequence number that the ring may still hold. */

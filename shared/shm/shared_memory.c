@@ -11,6 +11,11 @@
 
 void *shared_memory_create(const char *name, size_t bytes, int *ret_fd)
 {
+    return shared_memory_create_sparse(name, bytes, bytes, ret_fd);
+}
+
+void *shared_memory_create_sparse(const char *name, size_t bytes, size_t allocated, int *ret_fd)
+{
     int fd = fd_make_memfd(name, bytes);
     void *at = MAP_FAILED;
     int rc = fd < 0 ? fd : 0;
@@ -18,10 +23,10 @@ void *shared_memory_create(const char *name, size_t bytes, int *ret_fd)
         /* Map the file before allocating its pages, because mmap fails immediately if the machine does not have that
          * much memory. */
         at = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-        rc = at == MAP_FAILED ? -errno : -posix_fallocate(fd, 0, (off_t)bytes);
+        rc = at == MAP_FAILED ? -errno : -posix_fallocate(fd, 0, (off_t)allocated);
     }
     if (rc == 0) {
-        memset(at, 0, bytes);
+        memset(at, 0, allocated);
         rc = fd_seal(fd, FD_SEALS_LIVE);
     }
     if (rc < 0) {

@@ -8,6 +8,9 @@
 /* Creates zeroed memory. All pages are allocated now, so that later writes cannot fail or block. The caller owns the
  * mapping and *ret_fd, which is for the readers. Returns NULL on failure, with errno set. */
 void *shared_memory_create(const char *name, size_t bytes, int *ret_fd);
+/* The same, but allocates only the first `allocated` bytes. Nobody may touch the rest before the owner has allocated it
+ * with posix_fallocate(). */
+void *shared_memory_create_sparse(const char *name, size_t bytes, size_t allocated, int *ret_fd);
 
 /* Maps another process's shared memory read-only, after checking its seals and that its size is `bytes`. `fd` is
  * borrowed. Returns NULL on failure, with errno set. */

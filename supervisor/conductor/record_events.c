@@ -364,6 +364,7 @@ void events_note_head(struct conductor *c, const struct msg_head_event *m)
     struct event_record r = event_record_make(RECORDED_HEAD, is_unpublished ? "withdrawn" : names[m->kind], text);
     r.head = m->block;
     r.evidence.log_index = m->log_index;
+    r.evidence.is_upper_bound = m->uncertain_count != 0;
     if (m->kind == HEAD_REWOUND) {
         r.count = m->from_number - m->uncertain_count;
         r.last_number = is_unpublished ? m->head.number : m->from_number + m->acknowledged_count - 1;

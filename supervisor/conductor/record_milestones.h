@@ -7,9 +7,6 @@
 
 struct conductor;
 
-/* The subject of the version that a program had when this node first saw it. It is no change, so it gets no line. */
-#define MILESTONE_FIRST_VERSION "first_version"
-
 /* The `code` of a milestone about a version. History files store these values. */
 enum program { PROGRAM_CONDUCTOR, PROGRAM_CONSENSUS_CLIENT, PROGRAM_EXECUTION_CLIENT, PROGRAM_COUNT };
 

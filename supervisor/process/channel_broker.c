@@ -145,6 +145,7 @@ void broker_on_started(struct broker *b, struct worker_channel *w, uint64_t now_
     if (b->events_fd >= 0 && (w == b->rpcd || w == b->consensus)) {
         (void)worker_channel_send(w, MSG_EVENT_RING, 0, &empty, b->events_fd);
         (void)worker_channel_send(w, MSG_HISTORY_RING, 0, &empty, b->history_fd);
+        (void)worker_channel_send(w, MSG_COPIES_RING, 0, &empty, b->copies_fd);
     }
 }
 

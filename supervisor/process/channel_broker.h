@@ -55,7 +55,7 @@ struct broker {
     struct worker_channel *relay;
     /* The following fds are borrowed. Each is -1 if its resource does not exist. */
     int page_fd; /* The supervisor's shared page. */
-    int events_fd, history_fd;
+    int events_fd, history_fd, copies_fd;
     int rpc_fd;
     int metrics_fd;
     int admin_fd;

@@ -47,7 +47,7 @@ static void put_records(struct input *in, uint8_t *file)
         const uint8_t is_misplaced = take_byte(in) & 1;
         take_struct(in, &r, sizeof r);
         event_record_seal(&r);
-        size_t slot = (event_slot_of(r.sequence) + is_misplaced) % EVENT_SLOTS;
+        size_t slot = (event_slot_of(r.sequence, EVENT_SLOTS) + is_misplaced) % EVENT_SLOTS;
         memcpy(file + (slot + 1) * EVENT_RECORD_BYTES, &r, sizeof r);
     }
 }
@@ -71,7 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input in = {data, data + size};
     struct event_ring *ring = event_ring_new();
     memset(file, 0, sizeof file);
-    event_header_make(file);
+    event_header_make(file, EVENT_SLOTS);
     put_records(&in, file);
     if (event_ring_load(ring, file, sizeof file) < 0)
         fail("a file with a valid header is refused", 0, 0);

@@ -7,7 +7,7 @@ import pytest
 
 from deploying import job as jobs
 from deploying import rules
-from deploying.facts import Facts, parse_members, parse_status
+from deploying.facts import Facts, parse_members, parse_server, parse_status
 from deploying.hosts import Failure, Host, read_hosts
 from deploying.phases import membership
 from deploying.ssh import SSH_FAILED, RemoteFailure
@@ -134,7 +134,9 @@ def test_order():
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:], True)
     assert "a is not in the list" in rules.obstacle_to_restart(hosts[1], hosts[1:2], True)
     hosts = cluster("ready", "ready", "paused")
-    hosts[0].status.servers[2].log_lag_ms = 10_001
+    for said in ({"fault": "log_lags"}, {"log_lag_ms": 10_001}):  # The second is how 0.6.0 says it.
+        assert parse_server({"id": "c", "addr": "", "suffrage": 0, **said}).holds_up_commits
+    hosts[0].status.servers[2].holds_up_commits = True
     assert "no majority without c" in rules.obstacle_to_restart(hosts[1], hosts, True), "a lagging voter was counted"
     assert rules.obstacle_to_restart(hosts[2], hosts, True) == ""
     hosts = cluster("", "", DEAD)

@@ -75,9 +75,27 @@ def select_while_the_page_changes(page):
     page.wait(f"{text_of('#tiles .tile:first-child b')} !== {head!r}", 10, "the current head")
 
 
+def freeze_the_leader(c, page, leader):
+    """The outage is a stall that begins with the last block, and the frozen member does not hold up the history."""
+    head = "document.querySelector('#history li')"
+    leader.kill_tree(signal.SIGSTOP)
+    successor = c.wait_sequencer(30, not_this=leader)
+    page.wait(f"{head}?.matches('.warn') && {head}.textContent.includes('{leader.name} to {successor.name}')", 20,
+              "the stall in the history")
+    assert page.run(f"{head}.querySelector('b').textContent") == "stall"
+    assert page.run(f"{head}.querySelector('time').textContent").endswith(" UTC+05:30")
+    page.wait(f"{text_of('#history .missing')}.includes({leader.name!r})", 20, "the missing records")
+    assert page.run(text_of("#history .verdict .s-warn"))
+    leader.kill_tree(signal.SIGCONT)
+    page.wait(f"{LEVEL} === 'good'", 40, "the member's return")
+
+
 def halt_without_op_node(c, page, watched):
+    text = page.run("getSelection().selectAllChildren(document.querySelector('#history li')); String(getSelection())")
     page.wait(f"{BLOCK_TIME} === '1 s'", 10, "the block time")
     c.leader().call("conductor_halt", REASON)
+    page.wait(f"{text_of('#history li:first-child')}.includes('a drill')", 20, "the halt in the history")
+    assert page.run("String(getSelection())") == text
     watched.kill_child("op-node", signal.SIGSTOP)
     page.wait(f"{text_of('#next .found')}.includes('op-node')", 30, "op-node as the next step")
     assert page.run(text_of("#halt .reason")) == REASON and "conductorctl resume" in page.run(text_of("#halt .fix"))
@@ -91,6 +109,7 @@ def test_behind_a_proxy(clusters):
         watched = next(n for n in c.nodes if n is not leader)
         with open_page(c, watched) as page:
             select_while_the_page_changes(page)
+            freeze_the_leader(c, page, leader)
             halt_without_op_node(c, page, watched)
             assert not page.complaints, page.complaints
             page.run("getSelection().selectAllChildren(document.body)")

@@ -122,8 +122,7 @@ def compare_with_journals(s):
     changes = lines_of(answer, "change")
     builders = [next(group) for _, group in itertools.groupby(blocks, lambda block: block["node"])]
     assert [(line["to"], line["first_block"]) for line in changes] == [(b["node"], b["number"]) for b in builders]
-    # After a restart of all members, nobody knows who built the last block.
-    assert all(after["from"] in (before["to"], None) for before, after in itertools.pairwise(changes))
+    assert all(after["from"] == before["to"] for before, after in itertools.pairwise(changes))
 
     lost = {number for line in answer["lines"] if line["blocks_lost"]
             for number in range(line["first_block"], line["last_block"] + 1)}
@@ -142,7 +141,7 @@ def play_faults(s, faults):
         time.sleep(1)  # A member that is killed loses the records of its last moment.
     cl.wait_for(lambda: s.c.head() > replaced(s)[-1] + 2, 30, "the chain to pass the lost blocks")
     answer = compare_with_journals(s)
-    assert sum(not line["from"] for line in lines_of(answer, "change")) <= 1 + faults.count(restart_all_paused)
+    assert sum(not line["from"] for line in lines_of(answer, "change")) == 1
     assert len(lines_of(answer, "halt")) == faults.count(halt_without_a_follower)
     assert sum(line["cause"] == "quorum_lost" for line in answer["lines"]) >= faults.count(lose_quorum)
 
@@ -166,10 +165,10 @@ def history_agrees_after_twenty_faults(s):
 
 
 @variants(removed={}, wiped={})
-def history_names_missing_records(s):
+def history_outlives_a_member(s):
     first = s.c.wait_sequencer()
     asked = s.others(first)[0]
-    first.ctl("transfer", asked.name)
+    first.ctl("transfer", asked.name, "--reason", "a test")
     s.wait_moving(2)
     answer = history(asked, "--since", "12h")
     assert answer["complete"] and answer["records_since_ms"] > answer["since_ms"]
@@ -180,12 +179,21 @@ def history_names_missing_records(s):
     assert [m["node"] for m in answer["missing"]] == [first.name] and answer["verdict"] != "harmless"
     if s.name.endswith("removed"):
         asked.ctl("remove", "--yes", first.name)
-        assert f"{first.name} has sequenced in this period, but is no longer a member" in asked.ctl("history")
-        return
-    shutil.rmtree(first.raft_dir)
-    s.start(first)
-    cl.wait_for(lambda: f"{first.name} has sequenced earlier, but has lost its records" in asked.ctl("history"), 20,
-                "the lost records to be named")
+    else:
+        shutil.rmtree(first.raft_dir)
+        s.start(first)
+        s.wait_ready(first, timeout=60)
+    # The copies are on disk.
+    asked.stop()
+    s.start(asked)
+    s.wait_ready(asked)
+    for node in s.c.nodes if s.name.endswith("wiped") else s.others(first):
+        cl.wait_for(lambda: history(node)["complete"], 20, f"all records on {node.name}")
+        changes = lines_of(history(node), "change")
+        assert [(line["to"], line["reason"]) for line in changes[:2]] == [(first.name, None), (asked.name, "a test")]
+    earlier = history(asked, "--until", time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(answer["since_ms"] / 1000)))
+    assert not earlier["lines"]
+    assert "ends before it begins" in asked.ctl("history", "--since", "1h", "--until", "2h", code=1)
 
 
 @scenario(block_time_ms=1000)

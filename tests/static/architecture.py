@@ -82,6 +82,8 @@ MAY_INCLUDE = {
         "core": "disk entries peers raft rules state",
         "disk/retention": "disk",
         "recovery": "rules",
+        "history": "status status_reader",
+        "history_copies": "core status",
         "shadow": "core entries rules state",
         "offline": "disk disk/retention entries recovery state",
         "rewind": "core entries recovery rules state",
@@ -114,18 +116,17 @@ MAY_INCLUDE = {
         "metrics": "access findings rpc status status_reader",
         "conductorctl/cluster": "conductorctl findings status_reader",
         "conductorctl/doctor": "conductorctl findings status_reader",
-        "conductorctl/history": "conductorctl conductorctl/cluster status_reader",
         "conductorctl/kubernetes": "conductorctl status_reader",
         "conductorctl/migrate": "conductorctl conductorctl/cluster status_reader",
         "conductorctl/pki": "conductorctl",
         "conductorctl/repair": "conductorctl findings status_reader",
         "conductorctl/show": "conductorctl findings status_reader",
         "shadow": "core rpc status_reader",
-        "methods": "commit core metrics rpc status status_reader",
+        "methods": "commit core history history_copies metrics rpc status status_reader",
     },
 }
 # These only look and judge: they send nothing, log nothing and read no clock.
-PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident|batcher)/|consensus/rules/|rpcd/commit/")
+PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident|batcher)/|consensus/rules/|rpcd/(commit|history)/")
 EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
 # Their time limits stand in shared/base/time_limits.h.
 DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|silent_supervisor|core/leader_view|"

@@ -82,7 +82,8 @@ static void take_over_cause(cJSON *end, const cJSON *ongoing)
     set_text(end, "detail", field_text(ongoing, "detail"));
 }
 
-bool merge_into_stall_end(const cJSON *ongoing)
+/* Returns whether a later event is the end of this stall, and gives it the better of the two causes. */
+static bool merge_into_stall_end(const cJSON *ongoing)
 {
     cJSON *end = find_end(ongoing);
     if (end != NULL)

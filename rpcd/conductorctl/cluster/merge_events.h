@@ -11,10 +11,6 @@
  * node's clock was set back. */
 cJSON *merge_events(cJSON *const *lists, const char *const *names, unsigned count);
 
-/* Returns whether the end of an ongoing stall follows among the merged events. If that end has no specific cause, it
- * gets that of `ongoing`. */
-bool merge_into_stall_end(const cJSON *ongoing);
-
 struct stall_filter {
     /* The number of the consensus head, if all members have answered, and otherwise 0. A member that does not answer
      * may have recorded the end of a stall. */

@@ -75,7 +75,8 @@ static bool slot_is(uint64_t sequence, uint64_t count)
 {
     struct event_record r;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    int rc = fd < 0 ? -1 : fd_pread_all(fd, &r, sizeof r, (event_slot_of(sequence) + 1) * EVENT_RECORD_BYTES);
+    int rc =
+        fd < 0 ? -1 : fd_pread_all(fd, &r, sizeof r, (event_slot_of(sequence, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES);
     fd_close(&fd);
     return rc == 0 && event_record_is_valid(&r) && r.sequence == sequence && r.count == count;
 }
@@ -260,7 +261,7 @@ static void the_file_of_a_later_release_is_kept(void **state)
     put(rec, 1);
     event_file_stop(event_file_start(recorder_fd(rec), path));
     recorder_free(rec);
-    event_header_make(header);
+    event_header_make(header, EVENT_SLOTS);
     header[AT_VERSION]++;
     const uint32_t checksum = crc32c(0, header, AT_CHECKSUM);
     memcpy(header + AT_CHECKSUM, &checksum, sizeof checksum);

@@ -110,20 +110,20 @@ static void kinds_have_names_and_slots_wrap_around(void **state)
     /* Numbers that are in files. */
     assert_int_equal(RECORDED_STARTED, 1);
     assert_int_equal(RECORDED_OPERATOR, 18);
-    assert_int_equal(event_slot_of(1), 0);
-    assert_int_equal(event_slot_of(EVENT_SLOTS), EVENT_SLOTS - 1);
-    assert_int_equal(event_slot_of(EVENT_SLOTS + 1), 0);
+    assert_int_equal(event_slot_of(1, EVENT_SLOTS), 0);
+    assert_int_equal(event_slot_of(EVENT_SLOTS, EVENT_SLOTS), EVENT_SLOTS - 1);
+    assert_int_equal(event_slot_of(EVENT_SLOTS + 1, EVENT_SLOTS), 0);
 }
 
 static void headers_are_checked(void **state)
 {
     unsigned char header[EVENT_RECORD_BYTES];
     (void)state;
-    event_header_make(header);
-    assert_int_equal(event_header_check(header), 0);
+    event_header_make(header, EVENT_SLOTS);
+    assert_int_equal(event_header_check(header, EVENT_SLOTS), 0);
     for (size_t i = 0; i < sizeof header; i++) {
         header[i] ^= 1;
-        assert_int_equal(event_header_check(header), OC_ECORRUPT);
+        assert_int_equal(event_header_check(header, EVENT_SLOTS), OC_ECORRUPT);
         header[i] ^= 1;
     }
 }

@@ -171,7 +171,7 @@ static unsigned char *make_file(uint64_t from, uint64_t to)
 {
     unsigned char *file = calloc(1, EVENT_FILE_BYTES);
     assert_non_null(file);
-    event_header_make(file);
+    event_header_make(file, EVENT_SLOTS);
     for (uint64_t i = from; i <= to; i++) {
         struct event_record r;
 
@@ -181,7 +181,7 @@ static unsigned char *make_file(uint64_t from, uint64_t to)
         r.kind = RECORDED_READY;
         r.count = i;
         event_record_seal(&r);
-        memcpy(file + (event_slot_of(i) + 1) * EVENT_RECORD_BYTES, &r, sizeof r);
+        memcpy(file + (event_slot_of(i, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES, &r, sizeof r);
     }
     return file;
 }
@@ -222,13 +222,13 @@ static void torn_records_are_skipped_and_the_rest_is_kept(void **state)
     (void)state;
     /* The newest is torn, one in the middle is damaged, one slot still has the record of a round before, and
      * one has a whole record that belongs elsewhere. */
-    memcpy(file + (event_slot_of(to) + 1) * EVENT_RECORD_BYTES + 512,
-           old + (event_slot_of(to) + 1) * EVENT_RECORD_BYTES + 512, 512);
-    file[(event_slot_of(500) + 1) * EVENT_RECORD_BYTES + 700] ^= 1;
-    memcpy(file + (event_slot_of(to - 1) + 1) * EVENT_RECORD_BYTES,
-           old + (event_slot_of(to - 1) + 1) * EVENT_RECORD_BYTES, EVENT_RECORD_BYTES);
-    memcpy(file + (event_slot_of(700) + 1) * EVENT_RECORD_BYTES, file + (event_slot_of(701) + 1) * EVENT_RECORD_BYTES,
-           EVENT_RECORD_BYTES);
+    memcpy(file + (event_slot_of(to, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES + 512,
+           old + (event_slot_of(to, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES + 512, 512);
+    file[(event_slot_of(500, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES + 700] ^= 1;
+    memcpy(file + (event_slot_of(to - 1, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES,
+           old + (event_slot_of(to - 1, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES, EVENT_RECORD_BYTES);
+    memcpy(file + (event_slot_of(700, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES,
+           file + (event_slot_of(701, EVENT_SLOTS) + 1) * EVENT_RECORD_BYTES, EVENT_RECORD_BYTES);
     assert_int_equal(event_ring_load(p.ring, file, EVENT_FILE_BYTES), EVENT_SLOTS - 3);
     assert_int_equal(event_reader_newest(p.reader), to - 2);
     assert_int_equal(event_reader_get(p.reader, 500, &r), OC_ESTALE);
@@ -265,7 +265,7 @@ static void other_files_are_refused(void **state)
     assert_int_equal(event_reader_get(p.reader, 1, &r), OC_ESTALE);
     /* An empty one of ours is a beginning. */
     memset(file, 0, EVENT_FILE_BYTES);
-    event_header_make(file);
+    event_header_make(file, EVENT_SLOTS);
     assert_int_equal(event_ring_load(p.ring, file, EVENT_FILE_BYTES), 0);
     assert_int_equal(put(p.ring, 1), 1);
     free(file);
