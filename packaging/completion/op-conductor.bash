@@ -41,7 +41,7 @@ _conductorctl() {
             flashblocks) words='--follow' ;;
             force-new-cluster) words='--dry-run' ;;
             halt) words='--timeout --reason --withhold --post' ;;
-            history) words='--since' ;;
+            history) words='--since --until' ;;
             leader) words='--node' ;;
             members) words='--node' ;;
             migrate) words='--node --timeout --abort --node-rpc' ;;

@@ -28,7 +28,7 @@ oc_add_unit_test(ctl_command_help SOURCES conductorctl/command_help_test.c LIBS 
 oc_add_unit_test(ctl_terminal SOURCES conductorctl/terminal_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_outcome SOURCES conductorctl/outcome_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_cluster SOURCES conductorctl/cluster_test.c LIBS oc_ctl)
-oc_add_unit_test(ctl_history SOURCES conductorctl/history_test.c LIBS oc_ctl)
+oc_add_unit_test(ctl_since SOURCES conductorctl/since_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_rolling_plan SOURCES conductorctl/rolling_plan_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_restart_cases SOURCES conductorctl/restart_cases_test.c LIBS oc_ctl)
 target_compile_definitions(ctl_restart_cases PRIVATE CASES_PATH="${CMAKE_CURRENT_SOURCE_DIR}/conductorctl/restart_cases.txt")
