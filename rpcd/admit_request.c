@@ -1,6 +1,7 @@
 #include "rpcd/admit_request.h"
 
 #include "rpcd/access/web_origins.h"
+#include "rpcd/methods/commit_calls.h"
 #include "rpcd/shadow/forward_to_go.h"
 #include "rpcd/sightings.h"
 #include "rpcd/status_page/status_page.h"
@@ -104,6 +105,8 @@ struct caller admit_request(struct rpcd *app, struct http_request *req)
     /* The load balancers in front of Go have no token either. The empty answer reveals nothing. */
     if (caller.access == 0 && app->forwarder != NULL && !is_for_page && admit_is_empty_request(req))
         return CLIENT_OF_GO;
+    if (caller.access == 0 && (strcmp(http_request_path(req), COMMIT_PATH) == 0 || rpc_names_commit(req)))
+        commit_note_refusal(app, COMMIT_REFUSAL_FORBIDDEN);
     return caller.access != 0 ? caller : refuse(app, req, REFUSED_TOKEN, problem);
 }
 

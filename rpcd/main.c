@@ -49,6 +49,11 @@ static void enter_sandbox(const struct config_rpcd *config)
     sandbox_enter(&needs);
 }
 
+static void note_forbidden_commit(struct rpcd *app)
+{
+    commit_note_refusal(app, COMMIT_REFUSAL_FORBIDDEN);
+}
+
 static void note_refused_miner_call(struct rpcd *app, bool is_for_token)
 {
     if (is_for_token)
@@ -93,6 +98,7 @@ static int build(struct rpcd *app)
                                     .answer_budget = answer_budget,
                                     .try_commit = commit_try_fast_path,
                                     .note_unreadable_commit = commit_note_unreadable,
+                                    .note_forbidden_commit = note_forbidden_commit,
                                     .note_refused_miner_call = note_refused_miner_call,
                                     .count = metrics_count_call,
                                     .metrics = app->metrics,

@@ -10,14 +10,12 @@
 #include "rpcd/shadow/go_conductor.h"
 #include "rpcd/sightings.h"
 #include "rpcd/status_page/status_page.h"
+#include "shared/base/err.h"
 #include "shared/base/log.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-#define COMMIT_PATH "/commit-unsafe-payload"
-
 static bool is_json_type(const char *type)
 {
     static const char *const allowed[] = {"application/json", "application/json-rpc", "application/jsonrequest"};
@@ -35,7 +33,7 @@ static bool is_json_type(const char *type)
 static void refuse_content_type(struct rpcd *app, struct http_request *req, const struct caller *caller)
 {
     if (rpc_may_commit(caller->access) && rpc_names_commit(req))
-        commit_note_unreadable(app, req, "invalid content type");
+        commit_note_unreadable(app, req, OC_ESYNTAX, "invalid content type");
     http_respond_text(req, 415, "invalid content type, only application/json is supported\n");
 }
 
@@ -64,10 +62,12 @@ static void serve_version(const struct rpcd *app, struct http_request *req)
 static void serve_commit(struct rpcd *app, struct http_request *req, unsigned access)
 {
     struct jsonrpc_error error;
-    if (!rpc_is_allowed(&app->rpc, req, access, METHOD_COMMIT, &error))
+    if (!rpc_is_allowed(&app->rpc, req, access, METHOD_COMMIT, &error)) {
+        commit_note_refusal(app, COMMIT_REFUSAL_FORBIDDEN);
         http_respond_text(req, 403, error.message);
-    else if (app->forwarder == NULL || !forwarder_take(app->forwarder, req))
+    } else if (app->forwarder == NULL || !forwarder_take(app->forwarder, req)) {
         commit_binary(app, req);
+    }
 }
 
 static void serve_leader_probe(struct rpcd *app, struct http_request *req)
@@ -155,7 +155,7 @@ void routes_on_rejected_body(void *ctx, struct http_request *req, int status, co
     if (!is_commit || !rpc_may_commit(admit_find_access(app, req)))
         return;
     snprintf(reason, sizeof reason, "%s%s", text, is_too_large ? ": raise --rpc.max-body-size" : "");
-    commit_note_unreadable(app, req, reason);
+    commit_note_unreadable(app, req, is_too_large ? OC_ERANGE : OC_ESYNTAX, reason);
 }
 
 static void serve_metrics(void *ctx)

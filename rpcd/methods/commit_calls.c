@@ -20,6 +20,7 @@
 /* How long after a commit's deadline rpcd still waits for consensus before it frees the payload. The supervisor
  * replaces a hung consensus process much sooner. */
 #define ANSWER_MAX_NS UINT64_C(60000000000)
+#define REFUSAL_NOTICE_MS 100
 #define MS UINT64_C(1000000)
 /* The size of the parent beacon block root, which precedes the payload in an SSZ envelope. */
 #define SSZ_ENVELOPE_ROOT_BYTES 32
@@ -44,6 +45,7 @@ struct commits {
     uv_timer_t timer;
     uint64_t memfd_bytes;
     struct recent_commits recent;
+    uint64_t next_notice_ms; /* The supervisor is told of no further refusal until then. */
 };
 
 struct commits *commits_new(struct rpcd *app)
@@ -69,9 +71,33 @@ uint32_t commits_sent_count(const struct commits *cs)
 
 /* ---- answers to the caller ---- */
 
-void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason)
+void commit_note_refusal(struct rpcd *app, enum commit_refusal refusal)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    if (now_ms < app->commits->next_notice_ms)
+        return;
+    app->commits->next_notice_ms = now_ms + REFUSAL_NOTICE_MS;
+    channels_notify_supervisor(app->channels, MSG_COMMIT_REFUSED, &(struct msg_commit_refused){refusal});
+}
+
+static enum commit_refusal refusal_of(int rc)
+{
+    switch (rc) {
+    case OC_ERANGE:
+        return COMMIT_REFUSAL_TOO_LARGE;
+    case OC_EVERSION:
+        return COMMIT_REFUSAL_LEVEL;
+    case OC_EFULL:
+        return COMMIT_REFUSAL_OVERLOAD;
+    default:
+        return COMMIT_REFUSAL_UNREADABLE;
+    }
+}
+
+void commit_note_unreadable(struct rpcd *app, const struct http_request *req, int rc, const char *reason)
 {
     char from[64] = "";
+    commit_note_refusal(app, refusal_of(rc));
     if (req != NULL)
         http_request_peer(req, from, sizeof from);
     failed_commits_add_unreadable(&app->status.failed_commits, from, reason, clock_mono_ms());
@@ -104,7 +130,7 @@ static void answer(struct commit *c, int rc, const char *text)
     metrics_count_commit(app->metrics, rc == 0, binary != NULL, took_ns, c->record.len);
     commit_history_add(&app->status.commits, c->record.block.number, clock_wall_ms(), took_ns / 1000, rc == 0);
     if (rc == OC_EVERSION) /* The cluster's feature level is too low for this payload's format. */
-        commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, text);
+        commit_note_unreadable(app, call != NULL ? rpc_call_request(call) : binary, rc, text);
     else if (rc != 0)
         failed_commits_add(&app->status.failed_commits, &c->record.block, text, clock_mono_ms());
     if (call != NULL && rc == 0)
@@ -318,7 +344,7 @@ static void handle_decoded(struct json_commit *j)
     if (j->rc == 0)
         c = admit_commit(call->app->commits, rpc_call_request(call), &j->record, j->text, sizeof j->text);
     if (c == NULL) {
-        commit_note_unreadable(call->app, rpc_call_request(call), j->text);
+        commit_note_unreadable(call->app, rpc_call_request(call), j->rc != 0 ? j->rc : OC_EFULL, j->text);
         refuse_commit(call, j->rc != 0 ? j->rc : OC_EFULL, "", j->text);
         return;
     }
@@ -385,7 +411,7 @@ static void refuse_binary(struct rpcd *app, struct http_request *req, int status
 {
     char reason[TEXT_SIZE];
     snprintf(reason, sizeof reason, "%.*s", (int)strcspn(text, "\n"), text);
-    commit_note_unreadable(app, req, reason);
+    commit_note_unreadable(app, req, status == 413 ? OC_ERANGE : OC_ESYNTAX, reason);
     http_respond_text(req, status, text);
 }
 

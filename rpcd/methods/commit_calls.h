@@ -13,6 +13,9 @@
 #define OC_RPCD_METHODS_COMMIT_CALLS_H
 
 #include "rpcd/rpc/calls.h"
+#include "shared/proto/incident_report.h"
+
+#define COMMIT_PATH "/commit-unsafe-payload"
 
 struct commits;
 
@@ -25,8 +28,10 @@ struct commits *commits_new(struct rpcd *app);
 void commit_try_fast_path(struct rpc_call *call, struct json_span payload);
 /* Serves POST /commit-unsafe-payload, whose body is an SSZ envelope. */
 void commit_binary(struct rpcd *app, struct http_request *req);
+/* Tells the supervisor that a commit was turned away, so that it can name the cause of a stall. */
+void commit_note_refusal(struct rpcd *app, enum commit_refusal refusal);
 /* Counts and logs a commit that fails because of its encoding or size, without answering it. `req` may be NULL. */
-void commit_note_unreadable(struct rpcd *app, const struct http_request *req, const char *reason);
+void commit_note_unreadable(struct rpcd *app, const struct http_request *req, int rc, const char *reason);
 
 /* Sends or refuses the commits that wait for a leader, if that is possible now, and fails overdue commits. A timer also
  * does this periodically. */

@@ -321,7 +321,7 @@ static void note_if_commit(const struct rpc_exchange *x, const struct method *m,
         return;
     const bool is_commit = m != NULL ? m->id == METHOD_COMMIT : rpc_names_commit(x->req);
     if (is_commit)
-        x->service->note_unreadable_commit(x->service->app, x->req, reason);
+        x->service->note_unreadable_commit(x->service->app, x->req, OC_ESYNTAX, reason);
 }
 
 static bool may_execute(const struct rpc_call *call, struct jsonrpc_error *ret_error)
@@ -340,6 +340,8 @@ static void execute(struct rpc_call *call, struct jsonrpc_error *e)
     if (e->code != 0 || !may_execute(call, e)) {
         if (m != NULL || !call->exchange->is_batch)
             note_if_commit(call->exchange, m, e->message);
+        if (m != NULL && m->id == METHOD_COMMIT && e->reason == REASON_FORBIDDEN)
+            call->exchange->service->note_forbidden_commit(call->app);
         if (m != NULL && m->id == METHOD_SET_MAX_DA_SIZE &&
             (!is_served(call->exchange, m) || e->reason == REASON_FORBIDDEN))
             call->exchange->service->note_refused_miner_call(call->app, is_served(call->exchange, m));

@@ -39,7 +39,8 @@ struct rpc_service {
      * malformed, the callback falls back to rpc_serve_with_full_parse. */
     void (*try_commit)(struct rpc_call *call, struct json_span payload);
     /* Counts and logs a commit that is refused before it reaches its handler. */
-    void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, const char *reason);
+    void (*note_unreadable_commit)(struct rpcd *app, const struct http_request *req, int rc, const char *reason);
+    void (*note_forbidden_commit)(struct rpcd *app);
     /* Reports that op-batcher's miner_setMaxDASize was refused, for its token or for lack of the proxy. op-batcher
      * exits on the second. */
     void (*note_refused_miner_call)(struct rpcd *app, bool is_for_token);

@@ -65,6 +65,36 @@ def wait_ongoing(node, since_ms):
 
 
 @pytest.mark.production_timing
+@scenario(**OPTIONS, form=False, flags=["--rpc.http-body-limit-mb=5"])
+def refused_commits_explain_a_stall(s):
+    """The conductors turn commits away, for their size and then for their token."""
+    def expect_cause(since_ms, text):
+        cl.wait_for(lambda: any(e["subject"] != "ongoing" and text in e["what"]
+                                for e in timeline(s.c.nodes[0], "stall", since_ms)), 30, f"a stall with: {text}")
+
+    s.c.use_tokens()
+    s.begin()
+    s.wait_moving(3)
+    since_ms = wall_ms()
+    s.switch_all(payload_bytes=2_700_000)
+    cl.wait_for(lambda: (s.c.nodes[0].status()["stall_ms"] or 0) > 1500, 30, "the stall")
+    s.switch_all(payload_bytes=2000)
+    expect_cause(since_ms, "refused the commits as too large")
+
+    def is_stalled_after_a_refusal():
+        with pytest.raises((OSError, cl.RpcError)):
+            cl.rpc(lead.rpc_port, "conductor_commitUnsafePayload", {})
+        return (lead.status()["stall_ms"] or 0) > 1500
+
+    s.wait_moving(3)
+    lead, since_ms = s.c.wait_sequencer(), wall_ms()
+    s.switch_all(freeze_head=1)
+    cl.wait_for(is_stalled_after_a_refusal, 30, "the stall")
+    s.switch_all(freeze_head=0)
+    expect_cause(since_ms, "missing or wrong token")
+
+
+@pytest.mark.production_timing
 @scenario(**OPTIONS)
 def elections_state_their_cause(s):
     """A transfer, a crash of op-node, a shutdown, a kill and a freeze each give the election its cause."""
