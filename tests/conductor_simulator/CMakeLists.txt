@@ -4,7 +4,7 @@ add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tes
                              ${CMAKE_SOURCE_DIR}/tests/op_node_simulator/quirks.c
                              ${CMAKE_SOURCE_DIR}/tests/unit/consensus/state/make_record.c)
 target_link_libraries(conductor_sim PRIVATE oc_consensus_node oc_consensus_peers oc_simulation oc_conductor
-                                            oc_healthd oc_rpcd_commit oc_shared)
+                                            oc_healthd oc_history oc_rpcd_commit oc_shared)
 set_target_properties(conductor_sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(simulators conductor_sim)
 # These tests run a fixed range of seeds. tests/README.md lists the rules that the simulator checks.

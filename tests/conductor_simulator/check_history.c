@@ -1,8 +1,11 @@
+#include "rpcd/history/review.h"
+#include "shared/events/history_record.h"
 #include "supervisor/conductor/incident/stall_series.h"
 #include "tests/conductor_simulator/inspect_conductor.h"
 #include "tests/conductor_simulator/world.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -120,7 +123,16 @@ static uint64_t overlap_ms(const struct true_gap *gap, const struct seen_record 
     return end_ms > begin_ms ? end_ms - begin_ms : 0;
 }
 
-static void check_gap_is_shown(struct world *w, const struct true_gap *gap)
+static bool has_line_for(const struct review *review, const struct true_gap *gap)
+{
+    for (const struct history_line *l = review->lines.at; l < review->lines.at + review->lines.count; l++)
+        if ((l->stall_count > 0 || l->kind == LINE_HALT) && l->first <= gap->number + 1 &&
+            later(l->first, l->last) + gap->unacknowledged + 1 >= gap->number)
+            return true;
+    return false;
+}
+
+static void check_gap_is_shown(struct world *w, const struct review *review, const struct true_gap *gap)
 {
     const struct true_history *t = &w->history;
     const uint64_t length_ms = gap->end_ms - gap->begin_ms;
@@ -130,6 +142,8 @@ static void check_gap_is_shown(struct world *w, const struct true_gap *gap)
     unsigned repeated = 0;
     if (length_ms <= gap->limit_ms + slack_ms || gap->is_builder_lost)
         return;
+    if (review->verdict == REVIEW_HARMLESS)
+        world_fail(w, "the history calls the stall from %" PRIu64 " ms harmless", gap->begin_ms);
     for (const struct seen_record *s = t->records; s < t->records + t->record_count; s++) {
         const struct event_record *r = &s->record;
         /* The rest of a long series of stalls is only summed up, and adopted blocks make the verdict "unknown". */
@@ -148,6 +162,8 @@ static void check_gap_is_shown(struct world *w, const struct true_gap *gap)
     if (shown_ms == 0 || shown_ms + slack_ms < length_ms)
         world_fail(w, "the history shows %" PRIu64 " ms of the stall from %" PRIu64 " to %" PRIu64 " ms", shown_ms,
                    gap->begin_ms, gap->end_ms);
+    if (!has_line_for(review, gap))
+        world_fail(w, "no line has the stall from %" PRIu64 " to %" PRIu64 " ms", gap->begin_ms, gap->end_ms);
 }
 
 static void check_stall_is_real(struct world *w, const struct seen_record *s)
@@ -176,7 +192,7 @@ static bool is_rewind(const struct event_record *r)
     return is(r, RECORDED_HEAD, "rewound") || is(r, RECORDED_HEAD, "withdrawn");
 }
 
-static void check_loss_is_shown(struct world *w, const struct true_loss *loss)
+static void check_loss_is_shown(struct world *w, const struct review *review, const struct true_loss *loss)
 {
     const struct true_history *t = &w->history;
     uint64_t narrowest = 0;
@@ -194,6 +210,11 @@ static void check_loss_is_shown(struct world *w, const struct true_loss *loss)
     }
     if (narrowest == 0)
         world_fail(w, "nobody records that entry %" PRIu64 " has discarded blocks", loss->index);
+    for (const struct history_line *l = review->lines.at; l < review->lines.at + review->lines.count; l++)
+        if (l->was_acknowledged && l->first == narrowest && l->last >= loss->acknowledged.last &&
+            review->verdict == REVIEW_BLOCKS_LOST)
+            return;
+    world_fail(w, "no line has the blocks that entry %" PRIu64 " has discarded", loss->index);
 }
 
 static void check_rewind_is_real(struct world *w, const struct event_record *r)
@@ -208,7 +229,7 @@ static void check_rewind_is_real(struct world *w, const struct event_record *r)
     for (const struct seen_record *s = t->records; s < t->records + t->record_count; s++)
         if (is_rewind(&s->record) && s->record.evidence.log_index == loss->index)
             narrowest = later(narrowest, s->record.count);
-    const bool is_bound = r->count < narrowest || strstr(r->text, "or earlier") != NULL;
+    const bool is_bound = r->count < narrowest || r->evidence.is_upper_bound != 0;
     if (!is_bound && r->count < loss->discarded.first)
         world_fail(w, "entry %" PRIu64 " has not discarded block %" PRIu64, loss->index, r->count);
     if (narrowest < loss->discarded.first && w->now_ms > loss->at_ms + SEARCH_MS)
@@ -216,20 +237,51 @@ static void check_rewind_is_real(struct world *w, const struct event_record *r)
                    loss->index, loss->discarded.first);
 }
 
+/* Judges the whole run as a member that has all records. The result points into `records` and `present`. */
+static void review_run(const struct world *w, struct event_record *records, struct history_present *present,
+                       struct review *ret)
+{
+    const struct true_history *t = &w->history;
+    *present = (struct history_present){.now_ms = world_true_ms(w), .head = w->blocks[w->chain_head].id.number};
+    present->member_count = w->machine_count;
+    for (unsigned i = 0; i < w->machine_count; i++)
+        snprintf(present->members[i].name, SERVER_ID_SIZE, "%s", w->hosts[i].options.server_id);
+    memcpy(present->node, present->members[0].name, SERVER_ID_SIZE);
+    uint64_t sequences[HOSTS_MAX] = {0};
+    for (size_t i = 0; i < t->record_count; i++) {
+        struct history_member *author = &present->members[t->records[i].host->index];
+        struct event_record event = t->records[i].record;
+        event.sequence = ++sequences[t->records[i].host->index];
+        event_record_seal(&event);
+        records[i] = history_record_make(&event, author->name, author->key);
+        author->key = history_key_of(&event);
+    }
+    if (!review_make(records, t->record_count, present, (struct history_period){0, UINT64_MAX}, ret))
+        abort();
+}
+
 void check_history(struct world *w)
 {
     const struct true_history *t = &w->history;
+    struct history_present present;
+    struct review review;
     run_ms(w, LIMIT_RESPONSE_MS);
+    struct event_record *records = calloc(t->record_count + 1, sizeof *records);
+    if (records == NULL)
+        abort();
+    review_run(w, records, &present, &review);
     for (const struct true_gap *gap = t->gaps; gap < t->gaps + t->gap_count; gap++)
         if (gap->end_ms + LIMIT_RESPONSE_MS / 2 < w->now_ms)
-            check_gap_is_shown(w, gap);
+            check_gap_is_shown(w, &review, gap);
     for (const struct true_loss *loss = t->losses; loss < t->losses + t->loss_count; loss++)
         if (loss->acknowledged.first != 0)
-            check_loss_is_shown(w, loss);
+            check_loss_is_shown(w, &review, loss);
     for (const struct seen_record *s = t->records; s < t->records + t->record_count; s++) {
         if (is_finished_stall(&s->record))
             check_stall_is_real(w, s);
         if (is_rewind(&s->record))
             check_rewind_is_real(w, &s->record);
     }
+    free(review.lines.at);
+    free(records);
 }
