@@ -292,7 +292,7 @@ static void add_milestone(struct writer *w, const struct history_entry *e)
     const struct event_record *r = e->best;
     if (is(r->subject, MILESTONE_TRANSFER)) {
         w->transfer = r;
-    } else if (!is(r->subject, MILESTONE_FIRST_VERSION)) {
+    } else if (!is(r->subject, MILESTONE_FIRST_VERSION) && !is(r->subject, MILESTONE_CLOCK)) {
         struct history_line *line = add_line(w, LINE_MILESTONE, e);
         line->cause = r->subject;
         line->by = r->origin.note;

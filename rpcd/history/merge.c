@@ -2,6 +2,7 @@
 
 #include "rpcd/status_reader/json_field.h"
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -87,6 +88,22 @@ static void find_series(struct merged_history *h)
         e->series->last_term = max_u64(e->series->last_term, e->term);
     }
     sort(h->order, h->count, by_place_in_series);
+}
+
+static void correct_early_times(const struct merged_history *h)
+{
+    const struct history_entry *clock = NULL;
+    for (size_t i = h->count; i-- > 0;) {
+        struct history_entry *e = h->order[i];
+        const struct event_record *r = e->record;
+        if (r->kind == RECORDED_MILESTONE && strcmp(r->subject, MILESTONE_CLOCK) == 0)
+            clock = e;
+        if (e->is_time_trusted || clock == NULL || clock->series != e->series ||
+            clock->record->origin.run != r->origin.run)
+            continue;
+        e->time_ms = saturating_sub(clock->time_ms, saturating_sub(clock->record->mono_ns, r->mono_ns) / MS_NS);
+        e->is_time_trusted = true;
+    }
 }
 
 /* ---- what several members record ---- */
@@ -322,6 +339,7 @@ bool history_merge(struct event_record *records, size_t count, uint64_t now_ms, 
     if (has_memory) {
         index_records(records, count, ret);
         find_series(ret);
+        correct_early_times(ret);
         reconcile_shared(ret, spare);
         borrow_positions(ret);
         merge_series(ret, spare, ends);

@@ -28,12 +28,35 @@ struct query {
 
 /* ---- the present ---- */
 
+static uint64_t distance(uint64_t a, uint64_t b)
+{
+    return max_u64(a, b) - min_u64(a, b);
+}
+
+/* Two clocks cannot show which of them is wrong, but the timestamp of L1's head can. */
+static uint64_t choose_clock_by_l1(const struct status *s)
+{
+    struct page_consensus c;
+    uint64_t chosen_ms = clock_wall_ms(), l1_ms = 0;
+    (void)status_read_consensus(s, &c);
+    FOR_EACH_PAGE_SERVER (m, &c)
+        if (heads_are_usable(&c, m))
+            l1_ms = max_u64(l1_ms, m->report.rank_inputs.l1_timestamp * 1000);
+    FOR_EACH_PAGE_SERVER (m, &c) {
+        const uint64_t its_ms = m->report.wall_ms + m->report_age_ms;
+        if (l1_ms != 0 && heads_are_usable(&c, m) &&
+            distance(its_ms, l1_ms) + LIMIT_CLOCK_SKEW_MS < distance(chosen_ms, l1_ms))
+            chosen_ms = its_ms;
+    }
+    return chosen_ms;
+}
+
 static uint64_t find_now_ms(const struct status *s)
 {
     struct page_supervisor supervisor;
     (void)status_read_supervisor(s, &supervisor);
     const int64_t lead_ms = supervisor.cluster_time_lead_ms;
-    return lead_ms != 0 ? clock_mono_ms() + (uint64_t)lead_ms : clock_wall_ms();
+    return lead_ms != 0 ? clock_mono_ms() + (uint64_t)lead_ms : choose_clock_by_l1(s);
 }
 
 static void read_members(const struct status *s, const struct page_consensus *c, struct history_present *p)

@@ -102,7 +102,7 @@ enum event_kind {
         EVENT_KIND_COUNT
 };
 
-/* The subjects of milestones. All but the last two are also kinds of line in `conductorctl history`. */
+/* The subjects of milestones. All but the last three are also kinds of line in `conductorctl history`. */
 #define MILESTONE_BATCHER "batcher" /* op-batcher has moved. */
 #define MILESTONE_FORK "fork"       /* A hard fork has activated. */
 #define MILESTONE_MEMBERS "members"
@@ -114,6 +114,8 @@ enum event_kind {
 #define MILESTONE_TRANSFER "transfer"
 /* The version at a member's first start, which later ones are compared with. It gets no line. */
 #define MILESTONE_FIRST_VERSION "first_version"
+/* The earlier records of this run have the time of a wrong clock. Their monotonic times and this record's date them. */
+#define MILESTONE_CLOCK "clock"
 
 /* The evidence in an unsafe_head event whose code is not 0. This struct shares its bytes with the text field `detail`
  * of struct event_record, so a release that predates the struct shows only the first field, the voters' names. */

@@ -211,6 +211,7 @@ void events_record_changes(struct conductor *c)
     record_membership(c);
     record_contacts(c);
     log_clock(c);
+    events_correct_times(c);
     log_turn(c);
     record_health(c);
     record_node(c);

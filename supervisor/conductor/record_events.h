@@ -14,6 +14,8 @@
 struct conductor;
 
 struct event_history {
+    /* The wall clock minus the monotonic time, if a history record was made before a majority had confirmed a time. */
+    int64_t assumed_lead_ms;
     /* The last recorded state for each kind of event, encoded as a number for comparison, or 0 if there is none. */
     uint64_t last_state[EVENT_KIND_COUNT];
     char leader_id[SERVER_ID_SIZE]; /* The leader named in the last leadership event. */
@@ -25,6 +27,8 @@ struct event_history {
 
 /* Records an event in the current term. */
 void events_put(struct conductor *c, struct event_record *r);
+/* Records a MILESTONE_CLOCK if one is due. */
+void events_correct_times(struct conductor *c);
 /* Records an event for each change of leadership, membership, reachability, health, readiness, sequencer state or
  * commit permit since the last call. */
 void events_record_changes(struct conductor *c);

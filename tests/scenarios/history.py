@@ -225,3 +225,20 @@ def routine_events_leave_the_history_alone(s):
     s.wait_ready(*s.c.nodes)
     [halt] = lines_of(history(lead), "halt")
     assert halt["why"] == "the first incident" and halt["end_ms"] < since_ms
+
+
+@scenario(block_time_ms=BLOCK_MS, clock_shift_s={1: 0})
+def a_wrong_clock_moves_no_line(s):
+    """The member that is asked starts with a wrong clock, and only one other member is up."""
+    _, wrong, down = s.c.nodes
+    s.wait_moving(4)
+    s.c.wait_sequencer().ctl("halt", "--yes")
+    [halt] = cl.wait_for(lambda: lines_of(history(wrong), "halt"), 10, "the halt's line")
+    down.stop()
+    for shift_s in (7200, -7200):
+        wrong.stop()
+        wrong.preloaded.set(shift_s)
+        wrong.start(False, s.flags)
+        cl.wait_for(lambda: [m["node"] for m in history(wrong)["missing"]] == [down.name], 20, "the other's report")
+        cl.wait_for(lambda: abs(history(wrong)["until_ms"] - wall_ms()) < 60000, 20, "the right time")
+        assert lines_of(history(wrong, "--since", "10m"), "halt")[0]["begin_ms"] == halt["begin_ms"]

@@ -29,7 +29,7 @@ static void put(unsigned member, uint64_t time_ms, uint64_t head, struct event_r
 {
     struct history_member *m = &w.present.members[member];
     r.sequence = ++w.sequence[member];
-    r.mono_ns = w.count;
+    r.mono_ns = time_ms * 1000000 + w.count;
     r.term = r.kind == RECORDED_STARTED ? 0 : w.term;
     r.has_cluster_time = !w.is_old_release && r.kind != RECORDED_STARTED && w.clock_error_ms[member] == 0;
     r.wall_ms = T0 + time_ms + (uint64_t)w.clock_error_ms[member];
@@ -222,6 +222,17 @@ static void one_wrong_clock_changes_no_verdict(void **state)
     }
 }
 
+static void a_wrong_clock_is_corrected_afterwards(void **state)
+{
+    (void)state;
+    w.clock_error_ms[A] = -2 * (int64_t)HOUR_MS;
+    stall(A, 900000, 9, "ended", "x");
+    w.clock_error_ms[A] = 0;
+    put(A, 902000, 0, make(RECORDED_MILESTONE, MILESTONE_CLOCK, "", 0));
+    expect(REVIEW_INTERRUPTED, 1, "1 stall");
+    assert_int_equal(w.review.lines.at[0].end_ms, T0 + 900000);
+}
+
 static void a_time_that_the_cluster_has_not_seen_is_not_harmless(void **state)
 {
     expect_between(0, T0 + HOUR_MS, REVIEW_HARMLESS, 1, "Harmless");
@@ -308,6 +319,7 @@ int main(void)
         cmocka_unit_test_setup(a_safe_head_that_stands_still_is_not_harmless, begin),
         cmocka_unit_test_setup(each_lost_block_is_counted_once, begin),
         cmocka_unit_test_setup(one_wrong_clock_changes_no_verdict, begin),
+        cmocka_unit_test_setup(a_wrong_clock_is_corrected_afterwards, begin),
         cmocka_unit_test_setup(a_time_that_the_cluster_has_not_seen_is_not_harmless, begin),
         cmocka_unit_test_setup(missing_records_prevent_a_clean_verdict, begin),
         cmocka_unit_test_setup(copies_stand_in_for_a_lost_member, begin),
