@@ -254,7 +254,8 @@ static void put_in_history(struct recorder *rec, struct event_record r)
 static bool is_for_history_only(const struct event_record *r)
 {
     if (r->kind == RECORDED_STALL)
-        return strcmp(r->subject, "repeated") == 0 || strcmp(r->subject, "paused") == 0;
+        return strcmp(r->subject, "repeated") == 0 || strcmp(r->subject, "repeating") == 0 ||
+               strcmp(r->subject, "paused") == 0;
     return r->kind == RECORDED_MILESTONE &&
            (strcmp(r->subject, MILESTONE_ORDER) == 0 || strcmp(r->subject, MILESTONE_DEPLOY) == 0);
 }

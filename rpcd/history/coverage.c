@@ -78,7 +78,7 @@ static void check_beginnings(const struct search *s)
 static bool reaches(const struct search *s, const struct history_series *series, const struct history_entry *next)
 {
     const struct history_member *member = find_member(s->present, series->first->record->origin.author);
-    if (member != NULL && find_series(s, member->key) == series)
+    if (member != NULL && member->silent_ms == 0 && find_series(s, member->key) == series)
         return true;
     return next != NULL &&
            (series->last_term >= next->record->term || find_series(s, next->record->origin.predecessor_key) == series);
@@ -148,6 +148,20 @@ static void check_first_block(const struct search *s, const struct history_entry
         s->found->has_run_unseen = true;
 }
 
+/* The first milestone of a member is its version, which is a change only if it has run before. */
+static void check_release(const struct search *s)
+{
+    for (size_t i = 0; i < s->history->count; i++) {
+        const struct history_entry *e = s->history->order[i];
+        if (e->record->kind != RECORDED_MILESTONE || e->record->code != 0)
+            continue;
+        const bool is_change = strcmp(e->record->subject, MILESTONE_VERSION) == 0;
+        s->found->has_had_old_release = is_change && e->time_ms > s->period.since_ms;
+        if (is_change || strcmp(e->record->subject, MILESTONE_FIRST_VERSION) == 0)
+            return;
+    }
+}
+
 void coverage_find(const struct merged_history *h, const struct history_present *present, struct history_period period,
                    struct coverage *ret)
 {
@@ -170,6 +184,7 @@ void coverage_find(const struct merged_history *h, const struct history_present 
     }
     check_tenure(&s, change, NULL);
     check_go(&s);
+    check_release(&s);
     check_first_block(&s, first_change);
     ret->begin_ms = max_u64(period.since_ms, min_u64(oldest_ms, period.until_ms));
 }

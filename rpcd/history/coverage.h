@@ -22,8 +22,9 @@ struct missing_records {
 struct coverage {
     uint64_t begin_ms; /* The beginning of the period, or of the oldest records if that is later. */
     bool lacks_records;
-    bool has_run_unseen; /* The chain ran in the period before this cluster took it over. */
-    bool has_had_go;     /* The Go op-conductor was in charge. */
+    bool has_run_unseen;      /* The chain ran in the period before this cluster took it over. */
+    bool has_had_old_release; /* All members ran 0.6.0, which recorded only the sequencers. */
+    bool has_had_go;          /* The Go op-conductor was in charge. */
     struct missing_records missing[COVERAGE_MISSING_MAX];
     unsigned missing_count;
 };

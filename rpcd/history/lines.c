@@ -1,6 +1,7 @@
 #include "rpcd/history/lines.h"
 
 #include "shared/base/min_max.h"
+#include "shared/base/time_limits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,8 @@
 struct writer {
     struct history_lines lines;
     struct history_line *change, *stall, *halt, *hole, *safe_stall;
+    struct history_line *repeating; /* The first stall of a sum that is still to come. */
+    uint64_t now_ms;
     const struct history_entry *unended;  /* A stall whose beginning the sequencer has recorded. */
     const struct event_record *explained; /* A lasting stall whose cause some member knows. */
     const struct event_record *transfer, *order;
@@ -125,16 +128,33 @@ static void add_stall(struct writer *w, const struct history_entry *e)
     settle_unended(w, r->head.number);
     struct history_line *line = add_gap(w, LINE_STALL, e);
     line->stall_count = 1;
-    if (r->last_number != 0) {
-        line->stall_count = r->repeats;
-        line->first = r->count + 1;
-        line->last = r->last_number + 1;
-    }
     borrow_cause(w, line);
+    if (is(r->subject, "repeating")) {
+        line->end_ms = min_u64(line->end_ms + LIMIT_STALL_REPORT_MS, w->now_ms);
+        line->may_have_more = true;
+        w->repeating = line;
+    }
     if (is(r->subject, "paused"))
         keep_remainder(w);
     else
         w->stall = line;
+}
+
+static void add_sum_of_stalls(struct writer *w, const struct history_entry *e)
+{
+    const struct event_record *r = e->best;
+    struct history_line *line = w->repeating;
+    if (line == NULL || line->first != r->count + 1) {
+        line = add_gap(w, LINE_STALL, e);
+        line->begin_ms = saturating_sub(line->begin_ms, LIMIT_STALL_REPORT_MS);
+    }
+    line->end_ms = max_u64(e->time_ms, line->begin_ms);
+    line->gap_ms = r->duration_us / 1000;
+    line->stall_count = r->repeats;
+    line->first = r->count + 1;
+    line->last = r->last_number + 1;
+    line->may_have_more = false;
+    w->repeating = NULL;
 }
 
 static void add_change(struct writer *w, const struct history_entry *e)
@@ -305,7 +325,12 @@ static void add_entry(struct writer *w, const struct history_entry *e)
 {
     switch (e->best->kind) {
     case RECORDED_STALL:
-        (is(e->best->subject, "ongoing") ? note_lasting_stall : add_stall)(w, e);
+        if (is(e->best->subject, "ongoing"))
+            note_lasting_stall(w, e);
+        else if (e->best->last_number != 0)
+            add_sum_of_stalls(w, e);
+        else
+            add_stall(w, e);
         break;
     case RECORDED_SEQUENCER:
         add_change(w, e);
@@ -384,7 +409,7 @@ static int by_beginning(const void *a, const void *b)
 bool history_make_lines(const struct merged_history *h, const struct history_present *present,
                         struct history_lines *ret)
 {
-    struct writer w = {.lines.at = calloc(h->count + LINES_FROM_PRESENT, sizeof *ret->at)};
+    struct writer w = {.lines.at = calloc(h->count + LINES_FROM_PRESENT, sizeof *ret->at), .now_ms = present->now_ms};
     if (w.lines.at != NULL) {
         for (size_t i = 0; i < h->count; i++)
             if (h->order[i]->best != NULL)

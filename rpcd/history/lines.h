@@ -34,6 +34,7 @@ struct history_line {
     uint64_t first, last;  /* The blocks of a hole or rewind, or the first block after a gap. `last` may be 0. */
     uint64_t stall_count;  /* How many stalls the line stands for. `gap_ms` is the longest of them. */
     bool is_estimated;     /* `gap_ms` comes from a block's timestamp, or from before the end. */
+    bool may_have_more;    /* More stalls like this one may have followed, and are not recorded yet. */
     bool is_upper_bound;   /* The rewind may have discarded fewer blocks. */
     bool is_ongoing;       /* The stall or halt has not ended. */
     bool was_acknowledged; /* Users may have seen the blocks of this rewind. */

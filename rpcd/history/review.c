@@ -97,7 +97,7 @@ static void judge(const struct history_present *present, struct review *r)
     const struct totals t = add_up(&r->lines);
     const struct coverage *c = &r->coverage;
     r->is_complete = present->member_count > 0 && !c->lacks_records && !c->has_run_unseen && !c->has_had_go &&
-                     t.lines[LINE_MANUAL] == 0;
+                     !c->has_had_old_release && t.lines[LINE_MANUAL] == 0;
     if (t.lost_blocks > 0)
         r->verdict = REVIEW_BLOCKS_LOST;
     else if (t.stalls + t.lines[LINE_HALT] + t.lines[LINE_HOLE] + t.lines[LINE_SAFE_STALL] > 0)
@@ -112,6 +112,9 @@ static void judge(const struct history_present *present, struct review *r)
     else if (c->has_run_unseen)
         phrase_add(r->text, REVIEW_TEXT_SIZE,
                    " The chain is older than this cluster, which has not seen the earlier part of the period.");
+    if (c->has_had_old_release)
+        phrase_add(r->text, REVIEW_TEXT_SIZE,
+                   " Before the upgrade from 0.6.0, no stall of the safe head was recorded.");
     if (present->member_count == 0)
         phrase_add(r->text, REVIEW_TEXT_SIZE, " The node that was asked knows no other member, so ask another.");
 }

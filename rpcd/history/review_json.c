@@ -61,6 +61,8 @@ static void describe(const struct history_line *l, char text[TEXT_MAX])
     }
     if (l->is_ongoing)
         phrase_add(text, TEXT_MAX, " so far");
+    else if (l->may_have_more)
+        phrase_add(text, TEXT_MAX, ", and perhaps more like it within a minute");
     else if (l->kind == LINE_CHANGE && l->stall_count > 0)
         phrase_add(text, TEXT_MAX, " (stall)");
     if (l->why[0] != '\0')

@@ -76,7 +76,6 @@ static void read_members(const struct status *s, const struct page_consensus *c,
         if (strcmp(m->id, p->node) != 0)
             continue;
         is_member = true;
-        member->silent_ms = 0;
         if (s->history != NULL && event_reader_get(s->history, event_reader_newest(s->history), &newest) == 0)
             member->key = history_key_of(&newest);
     }

@@ -48,8 +48,8 @@
  *                 names the caller. `count` is the index of the log entry, which is the same on all members.
  *   STALL         No block followed `head` for `duration_us`. `subject` is "ended", "halted" if a halt ended the stall,
  *                 or "ongoing". `text` is the cause, and `detail` the name of the cause. `code` is 1 if the duration
- *                 is estimated from the block's timestamp. Only the history has the subject "repeated", for one or
- *                 more stalls like the previous one (supervisor/conductor/incident/stall_series.h), and the
+ *                 is estimated from the block's timestamp. Only the history has the subjects "repeating" and
+ * "repeated", for one or more stalls like the previous one (supervisor/conductor/incident/stall_series.h), and the
  *                 subject "paused", for the whole gap around a halt or pause.
  *   HOLE          No follower seems to have received the blocks from `count` to `last_number` by gossip. If the hole
  *                 has not ended yet, `last_number` is 0.

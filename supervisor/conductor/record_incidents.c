@@ -74,8 +74,9 @@ static struct cause find_stall_cause(const struct conductor *c)
     struct cause cause = find_leader_fault(c);
     if (cause.state.reason == LEADER_REASON_NONE && (result == ATTEMPT_SLOW || result == ATTEMPT_REJECTED))
         cause.state.reason = cause_of_attempt(result);
-    /* Every op-node reads the same batch, so a follower can tell from its own. */
-    if (cause.state.reason == LEADER_REASON_NONE && c->facts.progress.derived_ns > c->facts.progress.block_ns)
+    /* A follower's op-node goes on deriving while the leader's hangs, so only the leader can tell. */
+    if (cause.state.reason == LEADER_REASON_NONE && cluster_is_led_here(&c->facts.cluster) &&
+        c->facts.progress.derived_ns > c->facts.progress.block_ns)
         cause.state.reason = LEADER_DERIVING;
     return cause;
 }

@@ -228,7 +228,7 @@ def local_remote(variables=""):
         return subprocess.run(["sh"], input=call.script, capture_output=True, text=True, timeout=60).stdout
 
     reader = (EXAMPLES.parents[1] / "installer/env_file.sh").read_text()
-    remote = Remote(mock.Mock(run=run), mock.Mock(reader=reader), None)
+    remote = Remote(mock.Mock(run=run), mock.Mock(reader=reader), mock.Mock(who="alice@here"))
     remote.library += f"\n{variables}"
     return remote
 

@@ -2,7 +2,7 @@
 
 #include "shared/base/time_limits.h"
 
-bool stall_series_add(struct stall_series *s, const struct event_record *stall, uint64_t now_ms)
+bool stall_series_add(struct stall_series *s, struct event_record *stall, uint64_t now_ms)
 {
     if (now_ms >= s->last_ms + LIMIT_STALL_REPORT_MS)
         s->listed = 0;
@@ -20,7 +20,10 @@ bool stall_series_add(struct stall_series *s, const struct event_record *stall, 
     s->held.repeats = held_count + 1;
     s->held.count = first;
     s->held.last_number = stall->head.number;
-    return false;
+    s->held.wall_ms = stall->wall_ms;
+    if (held_count == 0)
+        event_copy_text(stall->subject, sizeof stall->subject, "repeating");
+    return held_count == 0;
 }
 
 bool stall_series_take_sum(struct stall_series *s, uint64_t now_ms, struct event_record *ret)

@@ -168,6 +168,20 @@ static void series_holes_and_halts_have_one_line_each(void **state)
     assert_string_equal(w.review.lines.at[2].ended_by, "resume");
 }
 
+static void a_sum_of_stalls_covers_its_whole_time(void **state)
+{
+    struct event_record sum = make(RECORDED_STALL, "repeated", "x", 9000);
+    (void)state;
+    stall(A, 20000, 9, "repeating", "x");
+    expect_between(T0 + 70000, T0 + 71000, REVIEW_INTERRUPTED, 1, "1 stall");
+    sum.count = 9;
+    sum.last_number = 20;
+    sum.repeats = 4;
+    put(A, 60000, 15, sum);
+    expect_between(T0 + 30000, T0 + 31000, REVIEW_INTERRUPTED, 1, "4 stalls");
+    expect_between(T0 + 70000, T0 + 71000, REVIEW_HARMLESS, 0, "no stall");
+}
+
 static void a_safe_head_that_stands_still_is_not_harmless(void **state)
 {
     (void)state;
@@ -243,6 +257,10 @@ static void a_time_that_the_cluster_has_not_seen_is_not_harmless(void **state)
     expect_between(T0 + 10000, T0 + 20000, REVIEW_UNKNOWN, 0, "while the Go op-conductor is in charge");
     expect_between(T0 + 30001, T0 + HOUR_MS, REVIEW_HARMLESS, 0, "Harmless");
     begin(state);
+    put(A, 20000, 0, make(RECORDED_MILESTONE, MILESTONE_VERSION, "", 0));
+    expect(REVIEW_UNKNOWN, 1, "Before the upgrade from 0.6.0");
+    expect_between(T0 + 20000, T0 + HOUR_MS, REVIEW_HARMLESS, 1, "Harmless");
+    begin(state);
     put(A, 20000, 0, event_record_make(RECORDED_OPERATOR, EVENT_ACCEPT_LOSS, ""));
     expect(REVIEW_UNKNOWN, 1, "can lose blocks without a record");
 }
@@ -316,6 +334,7 @@ int main(void)
         cmocka_unit_test_setup(changes_and_stalls_are_counted_once, begin),
         cmocka_unit_test_setup(only_the_sequencer_shows_a_stall_without_an_end, begin),
         cmocka_unit_test_setup(series_holes_and_halts_have_one_line_each, begin),
+        cmocka_unit_test_setup(a_sum_of_stalls_covers_its_whole_time, begin),
         cmocka_unit_test_setup(a_safe_head_that_stands_still_is_not_harmless, begin),
         cmocka_unit_test_setup(each_lost_block_is_counted_once, begin),
         cmocka_unit_test_setup(one_wrong_clock_changes_no_verdict, begin),

@@ -5,6 +5,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -36,7 +37,7 @@ static void only_the_first_block_of_another_member_is_a_change(void **state)
 static void an_hour_of_stalls_is_counted_in_few_records(void **state)
 {
     struct stall_series series = {0};
-    uint64_t records = 0, counted = 0, longest_us = 0;
+    uint64_t records = 0, counted = 0, announced = 0, longest_us = 0;
     (void)state;
     for (uint64_t second = 1; second <= 4000; second++) {
         struct event_record r = {.head.number = second, .duration_us = second == 999 ? 5000000 : 3000000}, sum;
@@ -47,13 +48,16 @@ static void an_hour_of_stalls_is_counted_in_few_records(void **state)
             longest_us = sum.duration_us > longest_us ? sum.duration_us : longest_us;
         }
         if (second <= 3600 && second % 3 == 0 && stall_series_add(&series, &r, second * 1000)) {
-            records++;
-            counted++;
+            const bool begins_sum = strcmp(r.subject, "repeating") == 0;
+            records += !begins_sum;
+            counted += !begins_sum;
+            announced += begins_sum;
         }
     }
     assert_int_equal(counted, 1200);
     assert_int_equal(longest_us, 5000000);
     assert_in_range(records, 60, 90);
+    assert_int_equal(announced, records - STALL_SERIES_LISTED);
     assert_true(stall_series_add(&series, &(struct event_record){0}, 4000000));
 }
 
