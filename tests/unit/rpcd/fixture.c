@@ -452,6 +452,7 @@ void fixture_set_raft(struct fixture *f, uint32_t state, bool ready, const char 
     f->body_cons.membership_version = 7;
     snprintf(f->body_cons.servers[0].id, SERVER_ID_SIZE, "seq-0");
     snprintf(f->body_cons.servers[0].addr, SERVER_ADDR_SIZE, "10.0.0.1:50050");
+    f->body_cons.servers[0].is_connected = 1;
     snprintf(f->body_cons.servers[1].id, SERVER_ID_SIZE, "seq-1");
     snprintf(f->body_cons.servers[1].addr, SERVER_ADDR_SIZE, "10.0.0.2:50050");
     f->body_cons.servers[1].suffrage = SUFFRAGE_NONVOTER;
