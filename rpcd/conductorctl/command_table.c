@@ -351,6 +351,7 @@ const struct command command_table[] = {
      .summary = "record a step of a deployment in the history",
      .description = "Adds a `deploy` line with TEXT and your name to `history`. `deploy` does so when it begins and "
                     "ends, and other deployment tools can do the same.",
+     .risks = "A member keeps 1,024 records, so very many notes push older incidents out of the history.",
      .examples = "conductorctl note-deploy 'the upgrade of op-node has begun'", .manual = "history.md"},
     {"override", "true|false", 1, 1, COMMAND_CONFIRMS, METHOD_OVERRIDE_LEADER, NULL, .task = TASK_EMERGENCY,
      .summary = "make this node claim leadership regardless of Raft",

@@ -22,6 +22,7 @@ struct history_present {
     uint64_t stall_ms;  /* For how long no block has come, if that is too long. */
     bool is_paused_gap; /* The supervisor does not count that time as a stall, as after a paused start. */
     bool is_shadowing;
+    bool has_doubtful_clock; /* No other member has confirmed `now_ms`. */
 };
 
 #endif

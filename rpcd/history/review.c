@@ -96,8 +96,8 @@ static void judge(const struct history_present *present, struct review *r)
 {
     const struct totals t = add_up(&r->lines);
     const struct coverage *c = &r->coverage;
-    r->is_complete = present->member_count > 0 && !c->lacks_records && !c->has_run_unseen && !c->has_had_go &&
-                     !c->has_had_old_release && t.lines[LINE_MANUAL] == 0;
+    r->is_complete = present->member_count > 0 && !present->has_doubtful_clock && !c->lacks_records &&
+                     !c->has_run_unseen && !c->has_had_go && !c->has_had_old_release && t.lines[LINE_MANUAL] == 0;
     if (t.lost_blocks > 0)
         r->verdict = REVIEW_BLOCKS_LOST;
     else if (t.stalls + t.lines[LINE_HALT] + t.lines[LINE_HOLE] + t.lines[LINE_SAFE_STALL] > 0)
@@ -115,6 +115,8 @@ static void judge(const struct history_present *present, struct review *r)
     if (c->has_had_old_release)
         phrase_add(r->text, REVIEW_TEXT_SIZE,
                    " Before the upgrade from 0.6.0, no stall of the safe head was recorded.");
+    if (present->has_doubtful_clock)
+        phrase_add(r->text, REVIEW_TEXT_SIZE, " No other member has confirmed the clock of the one that was asked.");
     if (present->member_count == 0)
         phrase_add(r->text, REVIEW_TEXT_SIZE, " The node that was asked knows no other member, so ask another.");
 }

@@ -3,9 +3,7 @@
 #include "rpcd/status_reader/phrase.h"
 #include "shared/base/min_max.h"
 
-#include <cjson/cJSON.h>
 #include <inttypes.h>
-#include <string.h>
 
 #define TEXT_MAX 1536
 
@@ -84,89 +82,84 @@ static const char *find_severity(const struct history_line *l)
     return is_routine ? "ok" : "warning";
 }
 
-static void add_text(cJSON *object, const char *key, const char *text)
+static void put_text(struct text *o, const char *key, const char *text)
 {
-    (void)cJSON_AddItemToObject(object, key, text[0] != '\0' ? cJSON_CreateString(text) : cJSON_CreateNull());
+    text_put(o, ",\"%s\":%s", key, text[0] != '\0' ? "" : "null");
+    if (text[0] != '\0')
+        text_add_json(o, text);
 }
 
-static void add_number(cJSON *object, const char *key, uint64_t number)
+static void put_number(struct text *o, const char *key, uint64_t number)
 {
-    (void)cJSON_AddItemToObject(object, key, number != 0 ? cJSON_CreateNumber((double)number) : cJSON_CreateNull());
+    if (number != 0)
+        text_put(o, ",\"%s\":%" PRIu64, key, number);
+    else
+        put_text(o, key, "");
 }
 
-static cJSON *line_to_json(const struct history_line *l)
+static const char *format_bool(bool value)
+{
+    return value ? "true" : "false";
+}
+
+static void put_line(struct text *o, const struct history_line *l)
 {
     char text[TEXT_MAX];
-    cJSON *json = cJSON_CreateObject();
     describe(l, text);
-    add_text(json, "kind", l->kind == LINE_MILESTONE ? l->cause : kind_names[l->kind]);
-    add_text(json, "severity", find_severity(l));
-    add_number(json, "begin_ms", l->begin_ms);
-    add_number(json, "end_ms", l->is_ongoing ? 0 : l->end_ms);
-    add_text(json, "node", l->node);
-    add_text(json, "from", l->from);
-    add_text(json, "to", l->kind == LINE_CHANGE ? l->node : "");
-    add_text(json, "cause", l->cause);
-    add_text(json, "why", l->why);
-    add_text(json, "by", l->by);
-    add_text(json, "reason", l->reason);
-    add_number(json, "gap_ms", l->gap_ms);
-    (void)cJSON_AddBoolToObject(json, "gap_estimated", l->is_estimated);
-    (void)cJSON_AddNumberToObject(json, "stalls", (double)l->stall_count);
-    add_number(json, "first_block", l->first);
-    add_number(json, "last_block", l->last);
-    (void)cJSON_AddBoolToObject(json, "blocks_lost", l->was_acknowledged);
-    add_text(json, "text", text);
-    return json;
+    text_put(o, "{\"severity\":\"%s\"", find_severity(l));
+    put_text(o, "kind", l->kind == LINE_MILESTONE ? l->cause : kind_names[l->kind]);
+    put_number(o, "begin_ms", l->begin_ms);
+    put_number(o, "end_ms", l->is_ongoing ? 0 : l->end_ms);
+    put_text(o, "node", l->node);
+    put_text(o, "from", l->from);
+    put_text(o, "to", l->kind == LINE_CHANGE ? l->node : "");
+    put_text(o, "cause", l->cause);
+    put_text(o, "why", l->why);
+    put_text(o, "by", l->by);
+    put_text(o, "reason", l->reason);
+    put_number(o, "gap_ms", l->gap_ms);
+    text_put(o, ",\"gap_estimated\":%s,\"stalls\":%" PRIu64, format_bool(l->is_estimated), l->stall_count);
+    put_number(o, "first_block", l->first);
+    put_number(o, "last_block", l->last);
+    text_put(o, ",\"blocks_lost\":%s", format_bool(l->was_acknowledged));
+    put_text(o, "text", text);
+    text_put(o, "}");
 }
 
-static cJSON *missing_to_json(const struct missing_records *m)
+static void put_missing(struct text *o, const struct missing_records *m)
 {
     char text[TEXT_MAX] = "";
-    cJSON *json = cJSON_CreateObject();
     phrase_add(text, sizeof text, "Missing records: %s %s.", m->node, m->why);
     if (m->before_ms != 0) {
         phrase_add(text, sizeof text, " Its oldest is from ");
         phrase_add_time(text, sizeof text, m->before_ms / 1000);
         phrase_add(text, sizeof text, ".");
     }
-    add_text(json, "node", m->node);
-    add_text(json, "why", m->why);
-    add_number(json, "before_ms", m->before_ms);
-    add_text(json, "text", text);
-    return json;
-}
-
-/* Printing each item at once keeps a long history from taking many times its size in cJSON's nodes. */
-static void put_json(struct text *out, const char *before, cJSON *json, size_t left_open)
-{
-    char *text = cJSON_PrintUnformatted(json);
-    text_put(out, "%s", before);
-    if (text != NULL)
-        text_add(out, text, strlen(text) - left_open);
-    else
-        out->failed = true;
-    cJSON_free(text);
-    cJSON_Delete(json);
+    text_put(o, "{\"node\":");
+    text_add_json(o, m->node);
+    put_text(o, "why", m->why);
+    put_number(o, "before_ms", m->before_ms);
+    put_text(o, "text", text);
+    text_put(o, "}");
 }
 
 void review_put_json(const struct review *r, uint64_t max_lines, struct text *out)
 {
     const size_t omitted = saturating_sub(r->lines.count, max_lines);
-    cJSON *root = cJSON_CreateObject();
-    (void)cJSON_AddNumberToObject(root, "since_ms", (double)r->period.since_ms);
-    (void)cJSON_AddNumberToObject(root, "until_ms", (double)r->period.until_ms);
-    (void)cJSON_AddNumberToObject(root, "records_since_ms", (double)r->coverage.begin_ms);
-    add_text(root, "verdict", review_verdict_name(r->verdict));
-    (void)cJSON_AddBoolToObject(root, "complete", r->is_complete);
-    add_text(root, "text", r->text);
-    (void)cJSON_AddNumberToObject(root, "omitted_lines", (double)omitted);
-    put_json(out, "", root, strlen("}"));
-    text_put(out, ",\"missing\":[");
-    for (unsigned i = 0; i < r->coverage.missing_count; i++)
-        put_json(out, i > 0 ? "," : "", missing_to_json(&r->coverage.missing[i]), 0);
+    text_put(out, "{\"since_ms\":%" PRIu64 ",\"until_ms\":%" PRIu64 ",\"records_since_ms\":%" PRIu64,
+             r->period.since_ms, r->period.until_ms, r->coverage.begin_ms);
+    put_text(out, "verdict", review_verdict_name(r->verdict));
+    text_put(out, ",\"complete\":%s", format_bool(r->is_complete));
+    put_text(out, "text", r->text);
+    text_put(out, ",\"omitted_lines\":%zu,\"missing\":[", omitted);
+    for (unsigned i = 0; i < r->coverage.missing_count; i++) {
+        text_put(out, "%s", i > 0 ? "," : "");
+        put_missing(out, &r->coverage.missing[i]);
+    }
     text_put(out, "],\"lines\":[");
-    for (size_t i = omitted; i < r->lines.count; i++)
-        put_json(out, i > omitted ? "," : "", line_to_json(&r->lines.at[i]), 0);
+    for (size_t i = omitted; i < r->lines.count; i++) {
+        text_put(out, "%s", i > omitted ? "," : "");
+        put_line(out, &r->lines.at[i]);
+    }
     text_put(out, "]}");
 }

@@ -28,35 +28,11 @@ struct query {
 
 /* ---- the present ---- */
 
-static uint64_t distance(uint64_t a, uint64_t b)
-{
-    return max_u64(a, b) - min_u64(a, b);
-}
-
-/* Two clocks cannot show which of them is wrong, but the timestamp of L1's head can. */
-static uint64_t choose_clock_by_l1(const struct status *s)
-{
-    struct page_consensus c;
-    uint64_t chosen_ms = clock_wall_ms(), l1_ms = 0;
-    (void)status_read_consensus(s, &c);
-    FOR_EACH_PAGE_SERVER (m, &c)
-        if (heads_are_usable(&c, m))
-            l1_ms = max_u64(l1_ms, m->report.rank_inputs.l1_timestamp * 1000);
-    FOR_EACH_PAGE_SERVER (m, &c) {
-        const uint64_t its_ms = m->report.wall_ms + m->report_age_ms;
-        if (l1_ms != 0 && heads_are_usable(&c, m) &&
-            distance(its_ms, l1_ms) + LIMIT_CLOCK_SKEW_MS < distance(chosen_ms, l1_ms))
-            chosen_ms = its_ms;
-    }
-    return chosen_ms;
-}
-
 static uint64_t find_now_ms(const struct status *s)
 {
     struct page_supervisor supervisor;
     (void)status_read_supervisor(s, &supervisor);
-    const int64_t lead_ms = supervisor.cluster_time_lead_ms;
-    return lead_ms != 0 ? clock_mono_ms() + (uint64_t)lead_ms : choose_clock_by_l1(s);
+    return status_cluster_time_ms(&supervisor);
 }
 
 static void read_members(const struct status *s, const struct page_consensus *c, struct history_present *p)
@@ -84,16 +60,15 @@ static void read_members(const struct status *s, const struct page_consensus *c,
 
 /* The supervisor sees no stall while members are paused after their start, and at first on a witness, although no block
  * comes. A node outside the cluster sees no blocks even if the chain continues. */
-static void read_stall(const struct status *s, const struct page_consensus *c, struct history_present *p)
+static void read_stall(const struct status *s, const struct page_supervisor *supervisor, const struct page_consensus *c,
+                       struct history_present *p)
 {
-    struct page_supervisor supervisor;
     struct page_health health;
     if (p->member_count == 0 || p->halt.kind != HALT_NONE || p->is_shadowing)
         return;
-    (void)status_read_supervisor(s, &supervisor);
     (void)status_read_health(s, &health);
     const uint64_t mono_ms = clock_mono_ms(), block_ms = health.last.block_time_ms;
-    p->stall_ms = (uint64_t)status_stall_ms(&supervisor);
+    p->stall_ms = (uint64_t)status_stall_ms(supervisor);
     p->is_paused_gap = p->stall_ms == 0 && c->head_valid != 0 &&
                        saturating_sub(mono_ms, c->head_changed_ms) > (block_ms != 0 ? 2 * block_ms : LIMIT_NO_BLOCK_MS);
     if (p->is_paused_gap)
@@ -103,15 +78,19 @@ static void read_stall(const struct status *s, const struct page_consensus *c, s
 static void read_present(const struct status *s, struct history_present *p)
 {
     struct page_consensus c;
+    struct page_supervisor supervisor;
     const struct halt *halt = status_read_halt(s);
+    (void)status_read_supervisor(s, &supervisor);
     (void)status_read_consensus(s, &c);
-    *p = (struct history_present){
-        .now_ms = find_now_ms(s), .head = c.head.number, .is_shadowing = status_read_shadow(s).mode != SHADOW_OFF};
+    *p = (struct history_present){.now_ms = status_cluster_time_ms(&supervisor),
+                                  .head = c.head.number,
+                                  .is_shadowing = status_read_shadow(s).mode != SHADOW_OFF};
     memcpy(p->node, s->config->server_id, sizeof p->node);
     if (halt != NULL && halt->kind > HALT_PREPARED)
         p->halt = *halt;
     read_members(s, &c, p);
-    read_stall(s, &c, p);
+    read_stall(s, &supervisor, &c, p);
+    p->has_doubtful_clock = p->member_count > 1 && supervisor.cluster_time_lead_ms == 0;
 }
 
 /* ---- the answer ---- */

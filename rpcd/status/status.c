@@ -244,6 +244,11 @@ bool status_is_active(const struct page_supervisor *supervisor, const struct hal
     return supervisor->paused == 0 && supervisor->stopped == 0 && halt != NULL && halt->kind == HALT_NONE;
 }
 
+uint64_t status_cluster_time_ms(const struct page_supervisor *p)
+{
+    return p->cluster_time_lead_ms != 0 ? clock_mono_ms() + (uint64_t)p->cluster_time_lead_ms : clock_wall_ms();
+}
+
 int64_t status_stall_ms(const struct page_supervisor *p)
 {
     return p->is_stalled != 0 ? (int64_t)clock_mono_ms() - p->stalled_since_ms : 0;

@@ -100,6 +100,8 @@ bool status_put_membership(const struct status *s, struct text *out);
 void status_put_block(struct text *out, const struct block_id *b);
 const char *status_child_name(unsigned child);
 
+/* Returns the time of a majority, or that of this machine while the supervisor does not know it. */
+uint64_t status_cluster_time_ms(const struct page_supervisor *p);
 /* Returns the time since the last block while the supervisor sees a stall, or else 0. */
 int64_t status_stall_ms(const struct page_supervisor *p);
 

@@ -239,7 +239,7 @@ static void put_supervisor(struct text *o, const struct page_supervisor *p, bool
     text_put(o, "]");
 }
 
-static void put_health(struct text *o, const struct page_health *h, bool is_known, bool is_healthy)
+static void put_health(struct text *o, const struct page_health *h, bool is_known, bool is_healthy, uint64_t now_ms)
 {
     const struct msg_health *l = &h->last;
     /* healthd knows only op-node's sync status. The supervisor overrules a stale head if the commits are timely. */
@@ -256,7 +256,7 @@ static void put_health(struct text *o, const struct page_health *h, bool is_know
     put_block(o, l->node_reachable != 0, &l->safe_head);
     text_put(o, ",\"safe_lag_s\":%" PRIu64 ",\"l1_head\":", heads_safe_lag_s(l));
     put_block(o, l->node_reachable != 0, &l->l1_head);
-    text_put(o, ",\"l1_lag_s\":%" PRIu64, heads_l1_lag_s(l, clock_wall_ms() / 1000));
+    text_put(o, ",\"l1_lag_s\":%" PRIu64, heads_l1_lag_s(l, now_ms / 1000));
 }
 
 static void put_unknown_fork(struct text *o, struct hard_fork fork, uint64_t head_time_s)
@@ -437,7 +437,7 @@ void status_put_json(const struct status *s, struct text *out)
     text_put(out, ",\"replica\":%s", bool_text(supervisor.is_replica != 0));
     put_supervisor(out, &supervisor, has_supervisor, halt);
     put_wait_reason(out, supervisor.wait_reason);
-    put_health(out, &health, has_health, supervisor.healthy != 0);
+    put_health(out, &health, has_health, supervisor.healthy != 0, status_cluster_time_ms(&supervisor));
     text_put(out, ",\"below_safe_mark_s\":%" PRIu64, supervisor.below_safe_mark_s);
     const struct page_child *node = &supervisor.children[CHILD_NODE];
     const uint64_t uptime_ms = node->pid != 0 ? saturating_sub(clock_mono_ms(), node->spawned_ms) : UINT64_MAX;

@@ -155,7 +155,8 @@ static bool is_halted(const struct facts *f)
            pause_watch_sees_halt(&f->pause_watch) || facts_is_shadowing(f);
 }
 
-/* A majority outvotes one wrong clock. Of two clocks that disagree, the later one makes no stall look shorter. */
+/* A majority outvotes one wrong clock. Of two clocks between which L1 cannot decide, the later one makes no stall look
+ * shorter. */
 static void read_clocks(const struct facts *f, struct stall_input *in)
 {
     const uint64_t known_ms = clock_check_cluster_time_ms(&f->clock, f->now_ns), median_ms = facts_cluster_wall_ms(f);
@@ -167,8 +168,9 @@ static void read_clocks(const struct facts *f, struct stall_input *in)
     } else if (known_ms != 0) {
         in->wall_ms = (int64_t)known_ms;
     } else {
-        in->wall_ms = (int64_t)max_u64(f->wall_ms, median_ms);
-        in->is_wall_confirmed = is_alone || (has_peer && !f->clock.is_wrong);
+        const uint64_t chosen_ms = has_peer ? clock_choose_by_l1(&f->cluster.view, f->wall_ms, median_ms) : 0;
+        in->wall_ms = (int64_t)(chosen_ms != 0 ? chosen_ms : max_u64(f->wall_ms, median_ms));
+        in->is_wall_confirmed = is_alone || chosen_ms != 0 || (has_peer && !f->clock.is_wrong);
     }
 }
 

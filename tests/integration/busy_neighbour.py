@@ -82,7 +82,7 @@ def check_io_priorities(node, raised):
     assert read_io_priority(disk_thread) == raised
     assert read_io_priority(pid) == raised, "the event loop writes the term and vote"
     ordinary = [thread for thread in written if read_io_priority(thread) != raised]
-    assert len(ordinary) == 3, "the threads for retention, the events and the history must give up the priority"
+    assert len(ordinary) == 4, "the threads for retention and the three event files must give up the priority"
 
 
 def test_code_is_locked_but_not_the_heap(start):

@@ -230,7 +230,7 @@ def routine_events_leave_the_history_alone(s):
 @scenario(block_time_ms=BLOCK_MS, clock_shift_s={1: 0})
 def a_wrong_clock_moves_no_line(s):
     """The member that is asked starts with a wrong clock, and only one other member is up."""
-    _, wrong, down = s.c.nodes
+    right, wrong, down = s.c.nodes
     s.wait_moving(4)
     s.c.wait_sequencer().ctl("halt", "--yes")
     [halt] = cl.wait_for(lambda: lines_of(history(wrong), "halt"), 10, "the halt's line")
@@ -242,3 +242,8 @@ def a_wrong_clock_moves_no_line(s):
         cl.wait_for(lambda: [m["node"] for m in history(wrong)["missing"]] == [down.name], 20, "the other's report")
         cl.wait_for(lambda: abs(history(wrong)["until_ms"] - wall_ms()) < 60000, 20, "the right time")
         assert lines_of(history(wrong, "--since", "10m"), "halt")[0]["begin_ms"] == halt["begin_ms"]
+        note, asked_ms = f"shifted by {shift_s}", wall_ms()
+        wrong.ctl("note-deploy", note + " \udcff")
+        [line] = cl.wait_for(lambda: [line for line in lines_of(history(right), "deploy")
+                                      if line["why"] == note + " \ufffd"], 10, "the note")
+        assert line["begin_ms"] == lines_of(history(right), "deploy")[-1]["begin_ms"] > asked_ms - 2000

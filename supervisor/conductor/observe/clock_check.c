@@ -1,6 +1,7 @@
 #include "supervisor/conductor/observe/clock_check.h"
 
 #include "shared/base/time_limits.h"
+#include "shared/shm/page_members.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +37,19 @@ bool clock_is_trusted(int64_t offset_ms, bool was_trusted)
     return (uint64_t)llabs(offset_ms) <= (was_trusted ? LIMIT_CLOCK_SKEW_MS : LIMIT_REPORT_AGE_MS);
 }
 
+uint64_t clock_choose_by_l1(const struct page_consensus *page, uint64_t a_ms, uint64_t b_ms)
+{
+    uint64_t l1_ms = 0;
+    FOR_EACH_PAGE_SERVER (s, page)
+        if (heads_are_usable(page, s))
+            l1_ms = max_u64(l1_ms, s->report.rank_inputs.l1_timestamp * 1000);
+    const uint64_t from_a_ms = max_u64(a_ms, l1_ms) - min_u64(a_ms, l1_ms);
+    const uint64_t from_b_ms = max_u64(b_ms, l1_ms) - min_u64(b_ms, l1_ms);
+    if (min_u64(from_a_ms, from_b_ms) > LIMIT_HISTORY_MS)
+        return 0;
+    return from_a_ms <= from_b_ms ? a_ms : b_ms;
+}
+
 void clock_check_on_page(struct clock_check *clock, const struct known_cluster *k, uint64_t wall_ms, uint64_t now_ns)
 {
     if (!k->view_valid)
@@ -61,8 +75,16 @@ void clock_check_on_page(struct clock_check *clock, const struct known_cluster *
     }
     if (now_ns >= clock->changed_ns + LIMIT_UNREACHABLE_MS * MS_NS)
         clock->stays_wrong = clock->is_wrong;
-    if (clock_check_knows_time(clock) && (!clock->is_wrong || clock->stays_wrong))
-        clock->cluster_time_lead_ms = (int64_t)(wall_ms - now_ns / MS_NS) - (clock->is_wrong ? clock->offset_ms : 0);
+    if (peers == 0 || (clock->is_wrong && !clock->stays_wrong))
+        return;
+    const uint64_t others_ms = wall_ms - (uint64_t)clock->offset_ms;
+    uint64_t time_ms = wall_ms;
+    if (clock->is_wrong && clock_check_knows_time(clock))
+        time_ms = others_ms;
+    else if (clock->is_wrong)
+        time_ms = clock->cluster_time_lead_ms == 0 ? clock_choose_by_l1(&k->view, wall_ms, others_ms) : 0;
+    if (time_ms != 0)
+        clock->cluster_time_lead_ms = (int64_t)(time_ms - now_ns / MS_NS);
 }
 
 void clock_check_on_healthd(struct clock_check *clock)

@@ -14,6 +14,10 @@ bool clock_compare(const struct page_consensus *page, const char *self_id, uint6
  * before must come closer to the median, so that the result does not flap. */
 bool clock_is_trusted(int64_t offset_ms, bool was_trusted);
 
+/* Two clocks cannot show which of them is wrong, but the timestamp of L1's head can. Returns the time that fits it, or
+ * 0 if neither does. */
+uint64_t clock_choose_by_l1(const struct page_consensus *page, uint64_t a_ms, uint64_t b_ms);
+
 struct clock_check {
     bool has_two_peers;      /* With a single other clock, a difference does not show which of the two is wrong. */
     bool has_confirmed_peer; /* Unless that clock agrees with a third, which this node does not reach. */
@@ -43,7 +47,8 @@ static inline bool clock_check_knows_time(const struct clock_check *clock)
     return clock->has_two_peers || clock->has_confirmed_peer;
 }
 
-/* Returns the time of a majority, or 0 if it has not been known since the start. */
+/* Returns the time of a majority of the reachable clocks, among which L1 breaks a tie, or 0 if that has not been known
+ * since the start. */
 static inline uint64_t clock_check_cluster_time_ms(const struct clock_check *clock, uint64_t now_ns)
 {
     return clock->cluster_time_lead_ms != 0 ? now_ns / MS_NS + (uint64_t)clock->cluster_time_lead_ms : 0;
