@@ -234,7 +234,8 @@ def test_described(clusters):
         heir, follower = (n for n in c.nodes if n is not lead)
         heir.metrics_port, = cl.free_ports(1)
         restart_with(heir, [f"--rpc.admin-socket={heir.dir / 'admin.sock'}", "--metrics.enabled",
-                            "--metrics.addr=127.0.0.1", f"--metrics.port={heir.metrics_port}"])
+                            "--metrics.addr=127.0.0.1", f"--metrics.port={heir.metrics_port}",
+                            "--rpc.transfer-wait=400ms"])  # This is shorter than a block, so the status has a misfit.
         lead.call("conductor_transferLeaderToServer", heir.name, heir.consensus_addr)
         lead = c.wait_sequencer(not_this=lead)
         assert lead is heir
