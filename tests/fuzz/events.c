@@ -11,8 +11,9 @@
 /* Stands in for shared/shm/shared_memory.c: new shared memory for each input would take most of the time. */
 static alignas(64) uint8_t memory[EVENT_FILE_BYTES + 4096];
 
-void *shared_memory_create(const char *name, size_t bytes, int *ret_fd)
+void *shared_memory_create_sparse(const char *name, size_t bytes, size_t allocated, int *ret_fd)
 {
+    (void)allocated;
     (void)name;
     if (bytes > sizeof memory)
         fail("too little memory", sizeof memory, bytes);

@@ -77,11 +77,12 @@ def select_while_the_page_changes(page):
 
 def freeze_the_leader(c, page, leader):
     """The outage is a stall that begins with the last block, and the frozen member does not hold up the history."""
-    head = "document.querySelector('#history li')"
     leader.kill_tree(signal.SIGSTOP)
     successor = c.wait_sequencer(30, not_this=leader)
-    page.wait(f"{head}?.matches('.warn') && {head}.textContent.includes('{leader.name} to {successor.name}')", 20,
-              "the stall in the history")
+    # A hole can follow, if the leader froze between a commit and its gossip.
+    change = f"{leader.name} to {successor.name}"
+    head = f"[...document.querySelectorAll('#history li')].find(li => li.textContent.includes('{change}'))"
+    page.wait(f"{head}?.matches('.warn')", 20, "the stall in the history")
     assert page.run(f"{head}.querySelector('b').textContent") == "stall"
     assert page.run(f"{head}.querySelector('time').textContent").endswith(" UTC+05:30")
     page.wait(f"{text_of('#history .missing')}.includes({leader.name!r})", 20, "the missing records")

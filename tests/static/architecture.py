@@ -82,8 +82,6 @@ MAY_INCLUDE = {
         "core": "disk entries peers raft rules state",
         "disk/retention": "disk",
         "recovery": "rules",
-        "history": "status status_reader",
-        "history_copies": "core status",
         "shadow": "core entries rules state",
         "offline": "disk disk/retention entries recovery state",
         "rewind": "core entries recovery rules state",
@@ -122,6 +120,8 @@ MAY_INCLUDE = {
         "conductorctl/repair": "conductorctl findings status_reader",
         "conductorctl/show": "conductorctl findings status_reader",
         "shadow": "core rpc status_reader",
+        "history": "status status_reader",
+        "history_copies": "core status",
         "methods": "commit core history history_copies metrics rpc status status_reader",
     },
 }
