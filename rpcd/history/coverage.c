@@ -148,18 +148,19 @@ static void check_first_block(const struct search *s, const struct history_entry
         s->found->has_run_unseen = true;
 }
 
-/* The first milestone of a member is its version, which is a change only if it has run before. */
+/* 0.6.0 has recorded neither milestones nor the cluster's time. An upgrade from it is therefore the oldest such record,
+ * and a change of the conductor's version. */
 static void check_release(const struct search *s)
 {
+    const struct history_entry *oldest = NULL;
     for (size_t i = 0; i < s->history->count; i++) {
         const struct history_entry *e = s->history->order[i];
-        if (e->record->kind != RECORDED_MILESTONE || e->record->code != 0)
-            continue;
-        const bool is_change = strcmp(e->record->subject, MILESTONE_VERSION) == 0;
-        s->found->has_had_old_release = is_change && e->time_ms > s->period.since_ms;
-        if (is_change || strcmp(e->record->subject, MILESTONE_FIRST_VERSION) == 0)
-            return;
+        if ((e->record->kind == RECORDED_MILESTONE || e->record->has_cluster_time != 0) &&
+            (oldest == NULL || e->time_ms < oldest->time_ms))
+            oldest = e;
     }
+    s->found->has_had_old_release = oldest != NULL && strcmp(oldest->record->subject, MILESTONE_VERSION) == 0 &&
+                                    oldest->time_ms > s->period.since_ms;
 }
 
 void coverage_find(const struct merged_history *h, const struct history_present *present, struct history_period period,

@@ -308,22 +308,29 @@ static void merge_series(struct merged_history *h, struct history_entry **spare,
     }
 }
 
-/* A record that was made outside any term has no place among the others, so only the present limits its time. */
+/* The term of any other record shows only what its author knew, which is little after a start. */
+static bool has_place_in_chain(const struct history_entry *e)
+{
+    return e->record->term != 0 && e->block != 0;
+}
+
 static void confine_times(const struct merged_history *h, uint64_t now_ms)
 {
     uint64_t floor_ms = 0, ceiling_ms = now_ms;
     for (size_t i = 0; i < h->count; i++) {
         struct history_entry *e = h->order[i];
-        if (e->is_time_trusted)
-            floor_ms = e->time_ms;
-        else if (e->record->term != 0)
+        if (has_place_in_chain(e) && !e->is_time_trusted)
             e->time_ms = max_u64(e->time_ms, floor_ms);
+        e->time_ms = min_u64(e->time_ms, now_ms);
+        if (has_place_in_chain(e) && e->is_time_trusted)
+            floor_ms = e->time_ms;
     }
     for (size_t i = h->count; i-- > 0;) {
         struct history_entry *e = h->order[i];
-        e->time_ms = min_u64(e->time_ms, e->is_time_trusted || e->record->term == 0 ? now_ms : ceiling_ms);
-        if (e->is_time_trusted)
+        if (has_place_in_chain(e) && e->is_time_trusted)
             ceiling_ms = e->time_ms;
+        else if (has_place_in_chain(e))
+            e->time_ms = min_u64(e->time_ms, ceiling_ms);
     }
 }
 

@@ -258,6 +258,13 @@ static void a_time_that_the_cluster_has_not_seen_is_not_harmless(void **state)
     expect_between(T0 + 30001, T0 + HOUR_MS, REVIEW_HARMLESS, 0, "Harmless");
     begin(state);
     put(A, 20000, 0, make(RECORDED_MILESTONE, MILESTONE_VERSION, "", 0));
+    expect(REVIEW_HARMLESS, 1, "Harmless");
+    for (size_t i = 0; i < w.count - 1; i++)
+        w.records[i].has_cluster_time = false;
+    /* A new member has no term yet, so its first records come first in the order. */
+    w.term = 0;
+    start_without_files(C, 30000);
+    put(C, 30000, 0, make(RECORDED_MILESTONE, MILESTONE_FIRST_VERSION, "", 0));
     expect(REVIEW_UNKNOWN, 1, "Before the upgrade from 0.6.0");
     expect_between(T0 + 20000, T0 + HOUR_MS, REVIEW_HARMLESS, 1, "Harmless");
     begin(state);
