@@ -63,7 +63,7 @@ static int write_differences(struct event_file *f, const uint8_t *image)
         struct event_record r;
         if (event_reader_get(f->ring, sequence, &r) != 0)
             memset(&r, 0, sizeof r);
-        if (memcmp(image + offset, &r, EVENT_RECORD_BYTES) != 0)
+        if (memcmp(image + offset, (const uint8_t *)&r, sizeof r) != 0)
             rc = disk_file_write_at(f->fd, &r, sizeof r, offset);
     }
     f->copied = newest;

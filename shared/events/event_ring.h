@@ -15,7 +15,7 @@
 #include "shared/events/event_record.h"
 
 #define EVENT_SLOTS 1024 /* The number of events that the ring and the file hold. */
-#define COPIES_SLOTS (4 * EVENT_SLOTS)
+#define COPIES_SLOTS 4096
 
 /* ---- the event file ---- */
 

@@ -22,8 +22,8 @@ static struct {
     int64_t clock_error_ms[MEMBERS];
     bool is_old_release; /* Its records have no cluster time and no log index. */
     struct history_present present;
-    struct review review;
 } w;
+static struct review review;
 
 static void put(unsigned member, uint64_t time_ms, uint64_t head, struct event_record r)
 {
@@ -85,9 +85,15 @@ static void order(unsigned member, uint64_t time_ms, const char *subject, uint64
     put(member, time_ms, 9, r);
 }
 
+static void forget_review(void)
+{
+    free(review.lines.at);
+    review.lines.at = NULL;
+}
+
 static void begin_on_block(uint64_t head)
 {
-    free(w.review.lines.at);
+    forget_review();
     memset(&w, 0, sizeof w);
     w.present = (struct history_present){
         .now_ms = T0 + HOUR_MS, .members = {{"a"}, {"b"}, {"c"}}, .member_count = MEMBERS, .head = 100000};
@@ -106,10 +112,10 @@ static int begin(void **state)
 static void expect_between(uint64_t since_ms, uint64_t until_ms, enum review_verdict verdict, size_t lines,
                            const char *text)
 {
-    free(w.review.lines.at);
-    assert_true(review_make(w.records, w.count, &w.present, (struct history_period){since_ms, until_ms}, &w.review));
-    if (w.review.verdict != verdict || w.review.lines.count != lines || strstr(w.review.text, text) == NULL)
-        fail_msg("wanted %zu lines and '%s', got %zu and '%s'", lines, text, w.review.lines.count, w.review.text);
+    forget_review();
+    assert_true(review_make(w.records, w.count, &w.present, (struct history_period){since_ms, until_ms}, &review));
+    if (review.verdict != verdict || review.lines.count != lines || strstr(review.text, text) == NULL)
+        fail_msg("wanted %zu lines and '%s', got %zu and '%s'", lines, text, review.lines.count, review.text);
 }
 
 static void expect(enum review_verdict verdict, size_t lines, const char *text)
@@ -125,18 +131,18 @@ static void changes_and_stalls_are_counted_once(void **state)
     put(A, 19000, 0, make(RECORDED_MILESTONE, MILESTONE_TRANSFER, "alice", 0));
     change(A, B, 20000, 9, 1000);
     expect(REVIEW_HARMLESS, 1, "1 change of sequencer, no stall");
-    assert_string_equal(w.review.lines.at[0].by, "alice");
+    assert_string_equal(review.lines.at[0].by, "alice");
     /* After a restart, a sequencer does not know whose blocks it continues. */
     change(-1, B, 30000, 19, 1000);
     change(-1, C, 40000, 29, 1000);
     expect(REVIEW_HARMLESS, 2, "2 changes of sequencer");
-    assert_string_equal(w.review.lines.at[1].from, "b");
+    assert_string_equal(review.lines.at[1].from, "b");
     stall(B, 55000, 39, "ongoing", "quorum_lost");
     w.term++;
     stall(A, 60000, 39, "ended", "leader_late");
     change(C, A, 60000, 39, 9000);
     expect(REVIEW_INTERRUPTED, 3, "3 changes of sequencer, 1 stall (9.0 s)");
-    assert_string_equal(w.review.lines.at[2].cause, "quorum_lost");
+    assert_string_equal(review.lines.at[2].cause, "quorum_lost");
     expect_between(T0 + 10000, T0 + 50999, REVIEW_HARMLESS, 2, "no stall");
     expect_between(T0 + 52000, T0 + 53000, REVIEW_INTERRUPTED, 1, "1 stall");
 }
@@ -165,7 +171,7 @@ static void series_holes_and_halts_have_one_line_each(void **state)
     order(B, 90000, "halt", 7);
     order(B, 90000, "resume", 8);
     expect(REVIEW_INTERRUPTED, 3, "12 stalls, 1 halt (5.0 s) and probably 1 hole");
-    assert_string_equal(w.review.lines.at[2].ended_by, "resume");
+    assert_string_equal(review.lines.at[2].ended_by, "resume");
 }
 
 static void a_sum_of_stalls_covers_its_whole_time(void **state)
@@ -244,7 +250,7 @@ static void a_wrong_clock_is_corrected_afterwards(void **state)
     w.clock_error_ms[A] = 0;
     put(A, 902000, 0, make(RECORDED_MILESTONE, MILESTONE_CLOCK, "", 0));
     expect(REVIEW_INTERRUPTED, 1, "1 stall");
-    assert_int_equal(w.review.lines.at[0].end_ms, T0 + 900000);
+    assert_int_equal(review.lines.at[0].end_ms, T0 + 900000);
 }
 
 static void a_time_that_the_cluster_has_not_seen_is_not_harmless(void **state)
@@ -274,9 +280,9 @@ static void a_time_that_the_cluster_has_not_seen_is_not_harmless(void **state)
 
 static void expect_missing(const char *node, const char *why)
 {
-    assert_int_equal(w.review.coverage.missing_count, 1);
-    assert_string_equal(w.review.coverage.missing[0].node, node);
-    assert_non_null(strstr(w.review.coverage.missing[0].why, why));
+    assert_int_equal(review.coverage.missing_count, 1);
+    assert_string_equal(review.coverage.missing[0].node, node);
+    assert_non_null(strstr(review.coverage.missing[0].why, why));
 }
 
 static void missing_records_prevent_a_clean_verdict(void **state)
