@@ -4,6 +4,7 @@
 #include "consensus/core/leader_view.h"
 #include "consensus/entries/level.h"
 #include "consensus/rewind/move_head.h"
+#include "consensus/rewind/rewind.h"
 #include "consensus/rules/quorum_clock.h"
 #include "consensus/rules/safe_mark.h"
 #include "consensus/transfer/last_block.h"
@@ -279,6 +280,9 @@ static void validate(struct core *core, struct commits *commits, const struct bl
     in.shadow = (enum shadow_mode)shadow_find_state(core, commits->shadow, &in.go_number).mode;
     leader_view_build(core, &leader);
     in.is_halted = leader.is_halted;
+    /* A paused or stopped conductor would not restart the sequencer. */
+    if (block_id_equal(&leader.chain.head, &commits->rewind->derived_head) && !core->is_paused && !core->is_stopped)
+        in.derived_ns = commits->rewind->derived_ns;
     validate_payload(&in, verdict);
     if (verdict->action == PAYLOAD_EXTEND || verdict->action == PAYLOAD_REPLACE)
         check_timestamp(core, commits, &leader.members, payload, verdict);

@@ -75,6 +75,10 @@ int move_head_propose(struct core *core, struct rewind *rewind, const struct lea
         p.kind = PROPOSAL_REWIND;
     if (p.kind == PROPOSAL_REWIND && (!is_rewind || core_level(core) < proposal_kind_level(p.kind)))
         p = (struct proposal){.kind = PROPOSAL_ADOPT, .block = verdict->head};
+    if (verdict->evidence.kind == EVIDENCE_DERIVED) {
+        rewind->derived_head = verdict->head;
+        rewind->derived_ns = clock_mono_ns();
+    }
     return propose(core, v, &p, ret_index, ret_term);
 }
 

@@ -51,6 +51,10 @@ struct rewind {
     uint64_t rebuilt_ns;          /* When the rejected block arrived. */
     uint64_t first_rebuilt_ms;    /* When the first block with that parent and L1 origin arrived. */
 
+    /* The last block from L1 that this node has proposed as the consensus head, and when. */
+    struct block_id derived_head;
+    uint64_t derived_ns;
+
     /* The results of the last move_head_assess(). */
     struct head_verdict verdict;
     enum head_position head_position; /* Where op-node's head lies relative to the committed chain. */

@@ -119,6 +119,11 @@ static void validate_extension(const struct payload_input *in, struct payload_ve
     if (in->is_idle && !is_permitted(in))
         reject(v, PAYLOAD_RETRY, OC_ENOTYET,
                "payload %" PRIu64 " is refused: this node leads, but its op-node does not sequence", in->block.number);
+    else if (in->derived_ns != 0 && !(is_permitted(in) && in->permit.granted_ns > in->derived_ns))
+        reject(v, PAYLOAD_RETRY, OC_ENOTYET,
+               "payload %" PRIu64
+               " is refused: L1 has replaced blocks, and op-node has not been seen on the new head yet",
+               in->block.number);
     else
         propose(in, v, PAYLOAD_EXTEND);
 }

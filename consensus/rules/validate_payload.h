@@ -20,6 +20,10 @@
  * consensus head. The permit must be older than the request, or else a delayed request could displace a newer block.
  * Committing a discarded block again needs such a permit too, unless the rewind's reason was REWIND_OPERATOR.
  *
+ * The first block on a head that derivation has put in place of committed ones needs a permit from after that move.
+ * op-node may have sealed that block before the supervisor could stop it. If the sequencing window has expired, the
+ * block then lacks recover mode, and L1 would replace it too.
+ *
  * Before these rules, a payload is rejected if leader_ready is not set, during a leadership transfer, during an ordered
  * halt (except for a duplicate), while the Go op-conductor is in charge, or if the cluster is new and there is no
  * permit. A halt by pausing rejects nothing.
@@ -62,6 +66,7 @@ struct payload_input {
     struct block_id block;
     uint8_t parent_hash[HASH_SIZE];
     uint64_t received_ns; /* When the first byte of the commit request arrived. */
+    uint64_t derived_ns;  /* When the head was replaced by a block from L1, or 0 if no permit is needed for that. */
     bool is_sequencing;   /* This node's last status report shows it as sequencing. */
     bool is_idle;         /* This node's last status report shows it as neither sequencing nor paused. */
 };

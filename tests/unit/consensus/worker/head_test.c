@@ -299,6 +299,29 @@ static void test_discarded_blocks_stay_discarded(void **state)
     block_free(&lost);
 }
 
+/* After an expired sequencing window, that block lacks recover mode, so L1 would replace it too. */
+static void test_a_block_on_a_derived_head_awaits_a_new_permit(void **state)
+{
+    const unsigned leader = cluster_wait_leader(&cluster, LEADER_MS, -1);
+    struct block derived = block_make_on(&tip, 71, 1, 3), next = block_make_on(&derived, 71, 2, 3);
+    (void)state;
+    commit_on(leader, 71, 1);
+    node_send_permit(&cluster, leader, true);
+    cluster_run(&cluster, 50, NULL, NULL);
+    for (unsigned i = 0; i < 3; i++) {
+        cluster.nodes[i].record.safe_head = derived.id;
+        cluster.nodes[i].record.facts.node_l1.head = (struct block_id){80, {0xed}};
+    }
+    tell(&derived, &derived, &derived);
+    assert_true(cluster_run(&cluster, LEADER_MS, all_rewound, &derived.id));
+    expect_commit(leader, &next, OC_ENOTYET);
+    node_send_permit(&cluster, leader, true);
+    cluster_run(&cluster, 50, NULL, NULL);
+    expect_commit(leader, &next, 0);
+    block_free(&derived);
+    advance(next);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +331,7 @@ int main(void)
         cmocka_unit_test(test_adopt_head),
         cmocka_unit_test(test_adopted_head_persists),
         cmocka_unit_test(test_discarded_blocks_stay_discarded),
+        cmocka_unit_test(test_a_block_on_a_derived_head_awaits_a_new_permit),
     };
     return cmocka_run_group_tests(tests, open_three_voters, close_cluster);
 }
