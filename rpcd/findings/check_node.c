@@ -49,8 +49,9 @@ static void check_processes(struct doctor_report *r, const struct conductor_stat
             doctor_add(r, DOCTOR_WARNING, FINDING_PROCESS_RESTARTS, "conductorctl events shows why",
                        "%s failed and was restarted %" PRIu64 " times", p->name, p->failures);
     }
-    /* check_health reports a managed op-node whose process exists but does not answer. */
-    if (r->count == before && !(s->op_node != NULL && conductor_status_op_node_is_silent(s)))
+    /* Other checks report a managed op-node or a supervisor whose process exists but does not answer. */
+    const bool is_supervisor_silent = s->self->exists && !s->self->is_current;
+    if (r->count == before && !is_supervisor_silent && !(s->op_node != NULL && conductor_status_op_node_is_silent(s)))
         doctor_pass(r, FINDING_PROCESS_DOWN, "all processes are running");
 }
 

@@ -247,3 +247,68 @@ def a_wrong_clock_moves_no_line(s):
         [line] = cl.wait_for(lambda: [line for line in lines_of(history(right), "deploy")
                                       if line["why"] == note + " \ufffd"], 10, "the note")
         assert line["begin_ms"] == lines_of(history(right), "deploy")[-1]["begin_ms"] > asked_ms - 2000
+
+
+def stall_and_return(s, lead):
+    """Stalls the chain for 2 s, and returns the time in the middle of that stall as soon as blocks come again."""
+    s.switch_all(freeze_head=1)
+    time.sleep(1.5)
+    during_ms = wall_ms()
+    time.sleep(0.5)
+    head = s.el_head(lead)
+    s.switch_all(freeze_head=0)
+    cl.wait_for(lambda: s.el_head(lead) >= head + 2, 20, "blocks", 0.005)
+    return int(during_ms)
+
+
+def verdict_at(node, time_ms):
+    return node.call("conductor_clusterHistory", time_ms, time_ms + 1)["verdict"]
+
+
+@pytest.mark.nightly
+@variants(frozen={"block_time_ms": BLOCK_MS}, lost={"block_time_ms": BLOCK_MS})
+def an_unrecorded_stall_is_not_harmless(s):
+    """The leader's supervisor hangs, or the leader and its disk are lost before it can pass on its record."""
+    s.wait_moving(6)
+    lead = s.c.wait_sequencer()
+    if s.name.endswith("frozen"):
+        os.kill(lead.process.pid, signal.SIGSTOP)
+        during_ms = stall_and_return(s, lead)
+        try:
+            verdicts = [verdict_at(node, during_ms) for node in s.c.nodes]
+            passed = [f["text"] for f in json.loads(lead.ctl("doctor", "--json", code=None)) if f["severity"] == "ok"]
+        finally:
+            os.kill(lead.process.pid, signal.SIGCONT)
+        assert "all processes are running" not in passed
+    else:
+        during_ms = stall_and_return(s, lead)
+        lead.kill_tree()
+        shutil.rmtree(lead.raft_dir)
+        s.c.wait_sequencer(30, not_this=lead)
+        verdicts = [verdict_at(node, during_ms) for node in s.others(lead)]
+        s.start(lead)
+        s.wait_ready(lead, timeout=60)
+        verdicts += [verdict_at(node, during_ms) for node in s.c.nodes]
+    assert "harmless" not in verdicts, verdicts
+
+
+@pytest.mark.nightly
+@scenario(block_time_ms=BLOCK_MS, clock_shift_s={0: 0})
+def a_wrong_clock_lengthens_no_outage(s):
+    """Two members return after an outage of all, and the clock of one is two hours ahead."""
+    wrong, right, _ = s.c.nodes
+    s.wait_moving(6)
+    since_ms = wall_ms()
+    for node in s.c.nodes:
+        node.kill_tree()
+    time.sleep(3)
+    wrong.preloaded.set(7200)
+    for node in wrong, right:
+        node.start(False, s.flags)
+    s.c.wait_sequencer(60)
+    wait_acknowledged(s)
+    cl.wait_for(lambda: abs(history(wrong)["until_ms"] - wall_ms()) < 60000, 20, "the right time")
+    for node in wrong, right:
+        longest_ms = max(line["gap_ms"] for line in history(node, "--since", "10m")["lines"] if line["stalls"])
+        assert 3000 < longest_ms < wall_ms() - since_ms + 2000
+    assert "l1_stale" not in {f["code"] for f in json.loads(wrong.ctl("doctor", "--json", code=None))}
