@@ -54,7 +54,7 @@ void start_fail(struct sequencer *q, const struct step_result *r)
         q->start.failures++;
     if (r->node != NULL && r->node->rc == NODE_REFUSED)
         q->start.rejections++;
-    else
+    else if (r->node == NULL || r->node->rc != NODE_AHEAD) /* op-node was not asked to start then. */
         q->start.rejections = 0;
     q->start.not_before_ns = sequencer_after(q, limit_backoff_ms(q->start.failures, LIMIT_RETRY_MS, LIMIT_RESPONSE_MS));
     operation_log_failure(q, q->operation.verb == NODE_CMD_ACCEPT_RUNNING ? "adopt sequencer" : "start sequencer",

@@ -141,10 +141,11 @@ static void test_a_leader_that_comes_back_does_not_step_down_again_at_once(void 
     assert_true(fake_take(f, MSG_TRANSFER).body.transfer.steps_down);
 }
 
-/* Lets each start of a new leader that lacks blocks end like this. Returns how long it then leads. */
-static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
+/* Lets the starts of a new leader that lacks blocks end like this, and every fourth with `fourth_rc`. Returns how long
+ * it then leads. */
+static uint64_t lead_without_start(enum node_rc rc, enum node_rc fourth_rc, bool is_asked)
 {
-    uint64_t ms = 0;
+    uint64_t ms = 0, starts = 0;
     other()->eligibility = ELIGIBILITY_MAYBE;
     fake_leadership(f, 2, false, "b");
     const struct fake_sent stop = expect_command(NODE_CMD_STOP);
@@ -165,7 +166,7 @@ static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
         if (fake_count(f, MSG_EXPORT) > 0) {
             fake_export_result(f, fake_take(f, MSG_EXPORT).request_id, 0);
             const struct fake_sent start = expect_command(NODE_CMD_TAKEOVER);
-            fake_node_result(f, &start, rc, NODE_NO);
+            fake_node_result(f, &start, ++starts % 4 == 0 ? fourth_rc : rc, NODE_NO);
         }
         stay(250, 13, NODE_NO);
     }
@@ -175,19 +176,26 @@ static uint64_t lead_without_start(enum node_rc rc, bool is_asked)
 static void test_a_recovering_leader_gets_time(void **state)
 {
     (void)state;
-    assert_int_equal(lead_without_start(NODE_TIMEOUT, false), 12000);
+    assert_int_equal(lead_without_start(NODE_TIMEOUT, NODE_TIMEOUT, false), 12000);
 }
 
 static void test_a_leader_whose_start_is_refused_gets_none(void **state)
 {
     (void)state;
-    assert_int_equal(lead_without_start(NODE_REFUSED, false), 1250);
+    assert_int_equal(lead_without_start(NODE_REFUSED, NODE_REFUSED, false), 1250);
+}
+
+/* After an expired sequencing window, derivation moves op-node ahead of the consensus head with each L1 block. */
+static void test_nor_does_it_if_op_node_is_sometimes_ahead(void **state)
+{
+    (void)state;
+    assert_in_range(lead_without_start(NODE_REFUSED, NODE_AHEAD, false), 1250, 3000);
 }
 
 static void test_nor_does_it_if_an_operator_has_chosen_it(void **state)
 {
     (void)state;
-    assert_int_equal(lead_without_start(NODE_REFUSED, true), 1250);
+    assert_int_equal(lead_without_start(NODE_REFUSED, NODE_REFUSED, true), 1250);
 }
 
 static void test_a_voter_whose_disk_hangs_is_not_fully_eligible(void **state)
@@ -371,6 +379,7 @@ int main(void)
         TL(test_a_leader_that_comes_back_does_not_step_down_again_at_once),
         TL(test_a_recovering_leader_gets_time),
         TL(test_a_leader_whose_start_is_refused_gets_none),
+        TL(test_nor_does_it_if_op_node_is_sometimes_ahead),
         TL(test_nor_does_it_if_an_operator_has_chosen_it),
         TL(test_a_voter_whose_disk_hangs_is_not_fully_eligible),
         TL(test_the_limit_on_the_safe_lag_holds),
