@@ -182,7 +182,7 @@ def retire_old_units(m):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the installer creates users, which needs root")
 @pytest.mark.namespaces("net")
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(1800)  # It needs four minutes of processor time, and shares two cores with a whole stage.
 def test_the_life_of_three_hosts(bin_dir, tmp_path):
     assert own_namespaces.is_inside(), "the hosts use fixed ports"
     with Machines(tmp_path, bin_dir, NAMES) as m:

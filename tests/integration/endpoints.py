@@ -1,5 +1,6 @@
 """Clients behind WebSocket, IPC and TLS, reached from inside the sandbox. Only the release build has all of that."""
 import contextlib
+import http.client
 import json
 import os
 import shutil
@@ -8,7 +9,6 @@ import ssl
 import subprocess
 import threading
 import types
-import urllib.request
 
 import pytest
 
@@ -41,9 +41,10 @@ class Front:
 
     def ask(self, body):
         self.methods.add(json.loads(body)["method"])
-        request = urllib.request.Request(f"http://127.0.0.1:{self.port}", body, {"Content-Type": "application/json"})
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=10) as answer:
-            return answer.read()
+        # urllib would load the system's certificates for each call, which can take seconds on a busy machine.
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=10)) as connection:
+            connection.request("POST", "/", body, {"Content-Type": "application/json"})
+            return connection.getresponse().read()
 
     def serve(self, sock):
         with contextlib.suppress(OSError), self.tls.wrap_socket(sock, server_side=True) if self.tls else sock as sock:

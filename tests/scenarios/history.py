@@ -241,7 +241,8 @@ def a_wrong_clock_moves_no_line(s):
         wrong.start(False, s.flags)
         cl.wait_for(lambda: [m["node"] for m in history(wrong)["missing"]] == [down.name], 20, "the other's report")
         cl.wait_for(lambda: abs(history(wrong)["until_ms"] - wall_ms()) < 60000, 20, "the right time")
-        assert lines_of(history(wrong, "--since", "10m"), "halt")[0]["begin_ms"] == halt["begin_ms"]
+        # The earliest member's record dates the line, and may have arrived since.
+        assert 0 <= halt["begin_ms"] - lines_of(history(wrong, "--since", "10m"), "halt")[0]["begin_ms"] < 2000
         note, asked_ms = f"shifted by {shift_s}", wall_ms()
         wrong.ctl("note-deploy", note + " \udcff")
         [line] = cl.wait_for(lambda: [line for line in lines_of(history(right), "deploy")

@@ -205,7 +205,17 @@ def commits_of_a_follower_are_refused(s):
     other.call("conductor_pause")
     before = wall_ms()
     other.call("conductor_overrideLeader", True)  # conductor_leader says yes now; commits still do not
-    other.node_call("admin_startSequencer", s.sim(other)["head_hash"])
+
+    def starts():
+        """A gossiped block can move the head between the two calls."""
+        try:
+            other.node_call("admin_startSequencer", s.sim(other)["head_hash"])
+        except cl.RpcError as e:
+            assert "block hash does not match" in str(e)
+            return False
+        return True
+
+    cl.wait_for(starts, 10, "the second sequencer")
     s.cost("a second sequencer runs beside a follower",
            lambda: time.sleep(3), s.c.wait_sequencer, 6)
     assert s.count(other, "commit_failed", before) > 0

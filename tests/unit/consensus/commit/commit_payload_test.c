@@ -4,6 +4,7 @@
 #include "consensus/core/leader_view.h"
 #include "consensus/core/log_wait.h"
 #include "consensus/rewind/move_head.h"
+#include "consensus/rewind/rewind.h"
 #include "consensus/shadow/switch_control.h"
 #include "consensus/transfer/last_block.h"
 #include "shared/base/clock.h"
@@ -30,6 +31,7 @@ static struct {
     struct core core;
     struct commits commits;
     struct last_blocks last_blocks;
+    struct rewind rewind;
 } node;
 static struct block_index *history;
 
@@ -172,6 +174,7 @@ static int setup(void **state)
     node.core.io =
         (struct core_io){.send_supervisor = send_supervisor, .send_rpcd = send_rpcd, .publish_page = publish_page};
     node.commits.last_blocks = &node.last_blocks;
+    node.commits.rewind = &node.rewind;
     stub.view = (struct driver_view){.state = RAFT_ROLE_LEADER, .term = TERM, .leader_ready = true};
     deadline_ns = clock_mono_ns() + MINUTE_NS;
     (void)state;
