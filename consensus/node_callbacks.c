@@ -327,6 +327,7 @@ static void on_peer_connected(void *ctx, uint64_t id)
 static void on_peer_gone(void *ctx, uint64_t id)
 {
     struct node *n = ctx;
+    core_mark_dirty(&n->core); /* Otherwise the shared page shows the peer as connected until its next refresh. */
     driver_peer_gone(n->core.driver, clock_mono_ms(), id);
 }
 
