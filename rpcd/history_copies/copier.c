@@ -13,7 +13,7 @@
 
 #define POLL_MS 500
 #define WAITER_POLL_MS 10
-#define WAITER_POLLS 100
+#define WAIT_MS 1000
 #define RETRY_MS 1000
 /* No status report tells when a member gets records of a third one that this member cannot reach. */
 #define REFRESH_MS 30000
@@ -26,6 +26,8 @@ struct source {
     struct fetch_position position, next;
     uint64_t reported_key;
     uint64_t refresh_ms, retry_ms;
+    uint64_t began_ns;   /* When the last fetch began. */
+    uint64_t fetched_ns; /* When the last one began that has failed or has left nothing to fetch. */
     bool is_busy, has_more;
 };
 
@@ -35,6 +37,7 @@ struct history_copier {
     struct source sources[CLUSTER_SERVERS_MAX];
     unsigned fetches;
     struct copier_waiter *waiters;
+    uint64_t asked_ns; /* When the last waiter came. */
     /* The keys in the ring of copies, and those on their way there. */
     uint64_t keys[COPIES_SLOTS];
     uint64_t key_count;
@@ -87,7 +90,7 @@ static uint64_t find_horizon_ms(const struct event_reader *ring)
 
 /* ---- one fetch ---- */
 
-static bool review(struct history_copier *c);
+static void on_timer(uv_timer_t *timer);
 
 static void finish(struct source *s, bool has_succeeded)
 {
@@ -96,12 +99,13 @@ static void finish(struct source *s, bool has_succeeded)
     s->is_busy = false;
     s->copier->fetches--;
     s->retry_ms = has_moved ? 0 : now_ms + RETRY_MS;
-    if (!has_succeeded)
-        return;
-    s->position = s->next;
-    s->refresh_ms = s->has_more ? 0 : now_ms + REFRESH_MS;
-    if (s->has_more)
-        (void)review(s->copier);
+    if (has_succeeded) {
+        s->position = s->next;
+        s->refresh_ms = s->has_more ? 0 : now_ms + REFRESH_MS;
+    }
+    if (!has_succeeded || !s->has_more)
+        s->fetched_ns = s->began_ns;
+    (void)uv_timer_start(&s->copier->timer, on_timer, 0, 0);
 }
 
 static void on_kept(void *ctx, int rc, const void *body, int *fd)
@@ -177,21 +181,22 @@ static void fetch(struct source *s, uint64_t now_ms)
                          on_answer, s) != 0)
         return;
     s->is_busy = true;
+    s->began_ns = clock_mono_ns();
     s->copier->fetches++;
     app->forwarded_in_flight++;
 }
 
 /* ---- the members ---- */
 
-/* Starts the fetches that are due. Returns whether the records of all reachable members are here. */
-static bool review(struct history_copier *c)
+/* Starts the fetches that are due. Returns the time up to which the records of all reachable members are fetched. */
+static uint64_t review(struct history_copier *c)
 {
     const struct status *status = &c->app->status;
     const uint64_t now_ms = clock_mono_ms();
     struct page_consensus page;
-    bool is_current = true;
+    uint64_t fetched_ns = UINT64_MAX;
     if (status->history == NULL || status->copies == NULL || !status_read_consensus(status, &page))
-        return true;
+        return fetched_ns;
     if (!c->knows_keys)
         read_keys(c);
     FOR_EACH_PAGE_SERVER (m, &page) {
@@ -203,26 +208,27 @@ static bool review(struct history_copier *c)
         if (m->report_age_ms > LIMIT_UNREACHABLE_MS || m->report.history_key == HISTORY_KEY_NONE ||
             strcmp(m->id, status->config->server_id) == 0)
             continue;
-        if (s->reported_key != m->report.history_key)
+        const bool is_asked = s->began_ns < c->asked_ns;
+        if (is_asked || s->reported_key != m->report.history_key)
             s->retry_ms = 0;
         s->reported_key = m->report.history_key;
         const bool is_behind = s->refresh_ms == 0 || !has_key(c, s->reported_key);
-        if (is_behind || now_ms >= s->refresh_ms)
+        if (is_asked || is_behind || now_ms >= s->refresh_ms)
             fetch(s, now_ms);
-        is_current = is_current && !is_behind && !(s->is_busy && s->refresh_ms > now_ms);
+        fetched_ns = min_u64(fetched_ns, is_behind ? 0 : s->fetched_ns);
     }
-    return is_current;
+    return fetched_ns;
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct history_copier *c = timer->data;
-    const bool is_current = review(c);
+    const uint64_t fetched_ns = review(c), now_ns = clock_mono_ns();
     struct copier_waiter *waiter = c->waiters;
     c->waiters = NULL;
     for (struct copier_waiter *next; waiter != NULL; waiter = next) {
         next = waiter->next;
-        if (is_current || --waiter->polls_left == 0) {
+        if (fetched_ns >= waiter->asked_ns || now_ns >= waiter->asked_ns + WAIT_MS * MS_NS) {
             waiter->done(waiter);
             continue;
         }
@@ -234,15 +240,10 @@ static void on_timer(uv_timer_t *timer)
 
 void history_copier_await(struct history_copier *c, struct copier_waiter *waiter)
 {
-    if (review(c)) {
-        waiter->done(waiter);
-        return;
-    }
-    if (c->waiters == NULL)
-        (void)uv_timer_start(&c->timer, on_timer, WAITER_POLL_MS, 0);
-    waiter->polls_left = WAITER_POLLS;
+    c->asked_ns = waiter->asked_ns = clock_mono_ns();
     waiter->next = c->waiters;
     c->waiters = waiter;
+    (void)uv_timer_start(&c->timer, on_timer, 0, 0);
 }
 
 struct history_copier *history_copier_new(struct rpcd *app)

@@ -1,10 +1,10 @@
-/* Copies the other members' history records, so that the history outlives any member and never has to wait for one.
+/* Copies the other members' history records, so that the history outlives any member and depends on none.
  * When a status report names a record that this member lacks, rpcd fetches the new records (fetch.h), and passes them
  * to the supervisor, which owns the ring of copies. */
 #ifndef OC_RPCD_HISTORY_COPIES_COPIER_H
 #define OC_RPCD_HISTORY_COPIES_COPIER_H
 
-#include <stdbool.h>
+#include <stdint.h>
 
 struct history_copier;
 struct rpcd;
@@ -17,11 +17,11 @@ struct history_copier *history_copier_new(struct rpcd *app);
 struct copier_waiter {
     void (*done)(struct copier_waiter *waiter);
     struct copier_waiter *next;
-    unsigned polls_left;
+    uint64_t asked_ns;
 };
 
-/* Calls waiter->done once the records of all reachable members are here, which is usually at once, or after a second.
- */
+/* Fetches from every reachable member, because its status report does not yet name the records of its last moment.
+ * Calls waiter->done when those fetches have ended, or after a second. */
 void history_copier_await(struct history_copier *c, struct copier_waiter *waiter);
 
 #endif

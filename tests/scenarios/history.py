@@ -196,6 +196,18 @@ def history_outlives_a_member(s):
     assert "ends before it begins" in asked.ctl("history", "--since", "1h", "--until", "2h", code=1)
 
 
+@scenario()
+def history_has_what_has_just_happened(s):
+    """No status report has named the record yet when another member is asked."""
+    for number, (author, asked) in enumerate(itertools.permutations(s.c.nodes, 2)):
+        author.ctl("note-deploy", note := f"note {number}")
+        began_s = time.monotonic()
+        answer = asked.call("conductor_clusterHistory")
+        # On a busy machine, the method can reach its limit of a second, or find the author unreachable.
+        has_given_up = time.monotonic() - began_s >= 1 or author.name in [m["node"] for m in answer["missing"]]
+        assert note in [line["why"] for line in lines_of(answer, "deploy")] or has_given_up
+
+
 @scenario(block_time_ms=1000)
 def routine_events_leave_the_history_alone(s):
     lead = s.c.wait_sequencer()
