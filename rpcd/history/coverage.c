@@ -101,7 +101,8 @@ static void check_tenure(const struct search *s, const struct history_entry *cha
         return;
     const char *named = next != NULL ? next->record->subject : "";
     if (change != NULL && !reaches(s, change->series, next))
-        add_missing(s, change->record->origin.author, "has sequenced in this period, but its last records are lost", 0);
+        add_missing(s, change->record->origin.author, "has sequenced in this period, but its last records are not here",
+                    0);
     if (*named != '\0' && (change == NULL || strcmp(named, change->record->origin.author) != 0)) {
         const struct history_series *series = find_older_sequencer(s, next);
         if (series == NULL || !reaches(s, series, next))

@@ -8,7 +8,7 @@
 struct history_member {
     char name[SERVER_ID_SIZE];
     uint64_t key;       /* The key of its newest record, according to its last status report. */
-    uint64_t silent_ms; /* The age of that report if it is not current, UINT64_MAX if there is none, or else 0. */
+    uint64_t silent_ms; /* The age of that report if the member does not answer, UINT64_MAX without a report, or 0. */
     bool is_replica;
 };
 

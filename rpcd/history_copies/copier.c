@@ -27,8 +27,9 @@ struct source {
     uint64_t reported_key;
     uint64_t refresh_ms, retry_ms;
     uint64_t began_ns;   /* When the last fetch began. */
-    uint64_t fetched_ns; /* When the last one began that has failed or has left nothing to fetch. */
-    bool is_busy, has_more;
+    uint64_t fetched_ns; /* When the last one began that has left nothing to fetch. */
+    uint64_t failed_ns;  /* When the last one began that has failed. */
+    bool is_due, is_busy, has_more;
 };
 
 struct history_copier {
@@ -103,7 +104,9 @@ static void finish(struct source *s, bool has_succeeded)
         s->position = s->next;
         s->refresh_ms = s->has_more ? 0 : now_ms + REFRESH_MS;
     }
-    if (!has_succeeded || !s->has_more)
+    if (!has_succeeded)
+        s->failed_ns = s->began_ns;
+    else if (!s->has_more)
         s->fetched_ns = s->began_ns;
     (void)uv_timer_start(&s->copier->timer, on_timer, 0, 0);
 }
@@ -168,35 +171,47 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     free(a);
 }
 
-static void fetch(struct source *s, uint64_t now_ms)
+static bool fetch(struct source *s, uint64_t now_ms)
 {
     struct rpcd *app = s->copier->app;
     struct msg_call msg = {.len = sizeof s->position};
-    if (s->is_busy || now_ms < s->retry_ms || s->copier->fetches >= FETCHES_MAX ||
-        app->forwarded_in_flight >= CALLS_IN_FLIGHT_MAX)
-        return;
+    if (s->copier->fetches >= FETCHES_MAX || app->forwarded_in_flight >= CALLS_IN_FLIGHT_MAX)
+        return false;
     memcpy(msg.member, s->name, sizeof msg.member);
     memcpy(msg.request, &s->position, sizeof s->position);
     if (channels_request(app->channels, ROLE_CONSENSUS, MSG_CALL, &msg, -1, (now_ms + CALL_LONGEST_MS) * MS_NS,
                          on_answer, s) != 0)
-        return;
+        return false;
     s->is_busy = true;
     s->began_ns = clock_mono_ns();
     s->copier->fetches++;
     app->forwarded_in_flight++;
+    return true;
 }
 
 /* ---- the members ---- */
 
-/* Starts the fetches that are due. Returns the time up to which the records of all reachable members are fetched. */
+/* The member that has waited longest comes first, or else frequent callers would keep the last ones from their turn. */
+static void start_due_fetches(struct history_copier *c, size_t count, uint64_t now_ms)
+{
+    struct source *next;
+    do {
+        next = NULL;
+        for (struct source *s = c->sources; s < c->sources + count; s++)
+            if (s->is_due && !s->is_busy && (next == NULL || s->began_ns < next->began_ns))
+                next = s;
+    } while (next != NULL && fetch(next, now_ms));
+}
+
+/* Starts the fetches that are due. Returns the time up to which no waiter has anything left to wait for. */
 static uint64_t review(struct history_copier *c)
 {
     const struct status *status = &c->app->status;
     const uint64_t now_ms = clock_mono_ms();
     struct page_consensus page;
-    uint64_t fetched_ns = UINT64_MAX;
+    uint64_t done_ns = UINT64_MAX;
     if (status->history == NULL || status->copies == NULL || !status_read_consensus(status, &page))
-        return fetched_ns;
+        return done_ns;
     if (!c->knows_keys)
         read_keys(c);
     FOR_EACH_PAGE_SERVER (m, &page) {
@@ -205,6 +220,7 @@ static uint64_t review(struct history_copier *c)
             *s = (struct source){.copier = c};
             memcpy(s->name, m->id, sizeof s->name);
         }
+        s->is_due = false;
         if (m->report_age_ms > LIMIT_UNREACHABLE_MS || m->report.history_key == HISTORY_KEY_NONE ||
             strcmp(m->id, status->config->server_id) == 0)
             continue;
@@ -213,22 +229,22 @@ static uint64_t review(struct history_copier *c)
             s->retry_ms = 0;
         s->reported_key = m->report.history_key;
         const bool is_behind = s->refresh_ms == 0 || !has_key(c, s->reported_key);
-        if (is_asked || is_behind || now_ms >= s->refresh_ms)
-            fetch(s, now_ms);
-        fetched_ns = min_u64(fetched_ns, is_behind ? 0 : s->fetched_ns);
+        s->is_due = (is_asked || is_behind || now_ms >= s->refresh_ms) && now_ms >= s->retry_ms;
+        done_ns = min_u64(done_ns, max_u64(s->failed_ns, is_behind ? 0 : s->fetched_ns));
     }
-    return fetched_ns;
+    start_due_fetches(c, page.server_count, now_ms);
+    return done_ns;
 }
 
 static void on_timer(uv_timer_t *timer)
 {
     struct history_copier *c = timer->data;
-    const uint64_t fetched_ns = review(c), now_ns = clock_mono_ns();
+    const uint64_t done_ns = review(c), now_ns = clock_mono_ns();
     struct copier_waiter *waiter = c->waiters;
     c->waiters = NULL;
     for (struct copier_waiter *next; waiter != NULL; waiter = next) {
         next = waiter->next;
-        if (fetched_ns >= waiter->asked_ns || now_ns >= waiter->asked_ns + WAIT_MS * MS_NS) {
+        if (done_ns >= waiter->asked_ns || now_ns >= waiter->asked_ns + WAIT_MS * MS_NS) {
             waiter->done(waiter);
             continue;
         }
@@ -244,6 +260,14 @@ void history_copier_await(struct history_copier *c, struct copier_waiter *waiter
     waiter->next = c->waiters;
     c->waiters = waiter;
     (void)uv_timer_start(&c->timer, on_timer, 0, 0);
+}
+
+bool history_copier_has_fetched(const struct history_copier *c, const struct copier_waiter *waiter, const char *member)
+{
+    for (const struct source *s = c->sources; s < c->sources + CLUSTER_SERVERS_MAX; s++)
+        if (strcmp(s->name, member) == 0 && s->fetched_ns >= waiter->asked_ns)
+            return true;
+    return false;
 }
 
 struct history_copier *history_copier_new(struct rpcd *app)

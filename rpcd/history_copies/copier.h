@@ -4,6 +4,7 @@
 #ifndef OC_RPCD_HISTORY_COPIES_COPIER_H
 #define OC_RPCD_HISTORY_COPIES_COPIER_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct history_copier;
@@ -23,5 +24,7 @@ struct copier_waiter {
 /* Fetches from every reachable member, because its status report does not yet name the records of its last moment.
  * Calls waiter->done when those fetches have ended, or after a second. */
 void history_copier_await(struct history_copier *c, struct copier_waiter *waiter);
+/* Returns whether all that the member had recorded when the waiter came is here. */
+bool history_copier_has_fetched(const struct history_copier *c, const struct copier_waiter *waiter, const char *member);
 
 #endif

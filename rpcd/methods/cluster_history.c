@@ -35,16 +35,24 @@ static uint64_t find_now_ms(const struct status *s)
     return status_cluster_time_ms(&supervisor);
 }
 
-static void read_members(const struct status *s, const struct page_consensus *c, struct history_present *p)
+/* A member of 0.6.0 reports no key, and is asked for nothing. */
+static bool is_silent(const struct query *q, const struct page_server *m)
 {
+    const bool is_asked = m->report.history_key != HISTORY_KEY_NONE && strcmp(m->id, q->present.node) != 0;
+    return m->report_age_ms > LIMIT_UNREACHABLE_MS || m->is_connected == 0 ||
+           (is_asked && !history_copier_has_fetched(q->app->history_copier, &q->waiter, m->id));
+}
+
+static void read_members(struct query *q, const struct page_consensus *c)
+{
+    const struct status *s = &q->app->status;
+    struct history_present *p = &q->present;
     bool is_member = false;
     FOR_EACH_PAGE_SERVER (m, c) {
         struct history_member *member = &p->members[m - c->servers];
         struct event_record newest;
         *member = (struct history_member){.key = m->report.history_key,
-                                          .silent_ms = m->report_age_ms > LIMIT_UNREACHABLE_MS || m->is_connected == 0
-                                                           ? max_u64(m->report_age_ms, 1)
-                                                           : 0,
+                                          .silent_ms = is_silent(q, m) ? max_u64(m->report_age_ms, 1) : 0,
                                           .is_replica = page_server_only_follows(m)};
         memcpy(member->name, m->id, sizeof member->name);
         if (heads_are_usable(c, m))
@@ -75,8 +83,10 @@ static void read_stall(const struct status *s, const struct page_supervisor *sup
         p->stall_ms = heads_block_age_ms(c, &health.last, mono_ms, p->now_ms);
 }
 
-static void read_present(const struct status *s, struct history_present *p)
+static void read_present(struct query *q)
 {
+    const struct status *s = &q->app->status;
+    struct history_present *p = &q->present;
     struct page_consensus c;
     struct page_supervisor supervisor;
     const struct halt *halt = status_read_halt(s);
@@ -88,7 +98,7 @@ static void read_present(const struct status *s, struct history_present *p)
     memcpy(p->node, s->config->server_id, sizeof p->node);
     if (halt != NULL && halt->kind > HALT_PREPARED)
         p->halt = *halt;
-    read_members(s, &c, p);
+    read_members(q, &c);
     read_stall(s, &supervisor, &c, p);
     p->has_doubtful_clock = p->member_count > 1 && supervisor.cluster_time_lead_ms == 0;
 }
@@ -135,7 +145,7 @@ static void start(void *ctx)
 {
     struct query *q = ctx;
     const struct status *s = &q->app->status;
-    read_present(s, &q->present);
+    read_present(q);
     if (!q->has_end)
         q->period.until_ms = q->present.now_ms;
     const size_t bytes = (count_records(s->history) + count_records(s->copies)) * EVENT_RECORD_BYTES;

@@ -170,8 +170,8 @@ def history_outlives_a_member(s):
     asked = s.others(first)[0]
     first.ctl("transfer", asked.name, "--reason", "a test")
     s.wait_moving(2)
-    answer = history(asked, "--since", "12h")
-    assert answer["complete"] and answer["records_since_ms"] > answer["since_ms"]
+    answer = cl.wait_for(lambda: (a := history(asked, "--since", "12h"))["complete"] and a, 20, "all records")
+    assert answer["records_since_ms"] > answer["since_ms"]
     assert "The records do not reach back to" in asked.ctl("history")
 
     first.stop()
@@ -198,14 +198,17 @@ def history_outlives_a_member(s):
 
 @scenario()
 def history_has_what_has_just_happened(s):
-    """No status report has named the record yet when another member is asked."""
+    """No status report has named the record yet when another member is asked. If its author then hangs, the answer
+    says so."""
     for number, (author, asked) in enumerate(itertools.permutations(s.c.nodes, 2)):
+        pid = author.child_pid("consensus")
         author.ctl("note-deploy", note := f"note {number}")
-        began_s = time.monotonic()
+        if number == 5:
+            os.kill(pid, signal.SIGSTOP)
         answer = asked.call("conductor_clusterHistory")
-        # On a busy machine, the method can reach its limit of a second, or find the author unreachable.
-        has_given_up = time.monotonic() - began_s >= 1 or author.name in [m["node"] for m in answer["missing"]]
-        assert note in [line["why"] for line in lines_of(answer, "deploy")] or has_given_up
+        os.kill(pid, signal.SIGCONT)
+        is_missing = author.name in [m["node"] for m in answer["missing"]] and not answer["complete"]
+        assert note in [line["why"] for line in lines_of(answer, "deploy")] or is_missing, note
 
 
 @scenario(block_time_ms=1000)

@@ -303,7 +303,7 @@ static void missing_records_prevent_a_clean_verdict(void **state)
     change(A, B, 30000, 19, 1000);
     start_without_files(A, 40000);
     expect(REVIEW_UNKNOWN, 1, "incomplete");
-    expect_missing("a", "its last records are lost");
+    expect_missing("a", "its last records are not here");
     w.present.members[A].key = HISTORY_KEY_NONE;
     expect(REVIEW_UNKNOWN, 1, "incomplete");
     expect_missing("a", "earlier release");
