@@ -17,8 +17,6 @@
 #define RETRY_MS 1000
 /* No status report tells when a member gets records of a third one that this member cannot reach. */
 #define REFRESH_MS 30000
-/* Operators' calls share the limit of forwarded calls with these. */
-#define FETCHES_MAX 4
 
 struct source {
     struct history_copier *copier;
@@ -29,14 +27,13 @@ struct source {
     uint64_t began_ns;   /* When the last fetch began. */
     uint64_t fetched_ns; /* When the last one began that has left nothing to fetch. */
     uint64_t failed_ns;  /* When the last one began that has failed. */
-    bool is_due, is_busy, has_more;
+    bool is_busy, has_more;
 };
 
 struct history_copier {
     struct rpcd *app;
     uv_timer_t timer;
     struct source sources[CLUSTER_SERVERS_MAX];
-    unsigned fetches;
     struct copier_waiter *waiters;
     uint64_t asked_ns; /* When the last waiter came. */
     /* The keys in the ring of copies, and those on their way there. */
@@ -98,7 +95,6 @@ static void finish(struct source *s, bool has_succeeded)
     const uint64_t now_ms = clock_mono_ms();
     const bool has_moved = has_succeeded && memcmp(&s->position, &s->next, sizeof s->next) != 0;
     s->is_busy = false;
-    s->copier->fetches--;
     s->retry_ms = has_moved ? 0 : now_ms + RETRY_MS;
     if (has_succeeded) {
         s->position = s->next;
@@ -171,37 +167,23 @@ static void on_answer(void *ctx, int rc, const void *body, int *fd)
     free(a);
 }
 
-static bool fetch(struct source *s, uint64_t now_ms)
+static void fetch(struct source *s, uint64_t now_ms)
 {
     struct rpcd *app = s->copier->app;
     struct msg_call msg = {.len = sizeof s->position};
-    if (s->copier->fetches >= FETCHES_MAX || app->forwarded_in_flight >= CALLS_IN_FLIGHT_MAX)
-        return false;
+    if (s->is_busy || now_ms < s->retry_ms || app->forwarded_in_flight >= READS_IN_FLIGHT_MAX)
+        return;
     memcpy(msg.member, s->name, sizeof msg.member);
     memcpy(msg.request, &s->position, sizeof s->position);
     if (channels_request(app->channels, ROLE_CONSENSUS, MSG_CALL, &msg, -1, (now_ms + CALL_LONGEST_MS) * MS_NS,
                          on_answer, s) != 0)
-        return false;
+        return;
     s->is_busy = true;
     s->began_ns = clock_mono_ns();
-    s->copier->fetches++;
     app->forwarded_in_flight++;
-    return true;
 }
 
 /* ---- the members ---- */
-
-/* The member that has waited longest comes first, or else frequent callers would keep the last ones from their turn. */
-static void start_due_fetches(struct history_copier *c, size_t count, uint64_t now_ms)
-{
-    struct source *next;
-    do {
-        next = NULL;
-        for (struct source *s = c->sources; s < c->sources + count; s++)
-            if (s->is_due && !s->is_busy && (next == NULL || s->began_ns < next->began_ns))
-                next = s;
-    } while (next != NULL && fetch(next, now_ms));
-}
 
 /* Starts the fetches that are due. Returns the time up to which no waiter has anything left to wait for. */
 static uint64_t review(struct history_copier *c)
@@ -220,7 +202,6 @@ static uint64_t review(struct history_copier *c)
             *s = (struct source){.copier = c};
             memcpy(s->name, m->id, sizeof s->name);
         }
-        s->is_due = false;
         if (m->report_age_ms > LIMIT_UNREACHABLE_MS || m->report.history_key == HISTORY_KEY_NONE ||
             strcmp(m->id, status->config->server_id) == 0)
             continue;
@@ -229,10 +210,10 @@ static uint64_t review(struct history_copier *c)
             s->retry_ms = 0;
         s->reported_key = m->report.history_key;
         const bool is_behind = s->refresh_ms == 0 || !has_key(c, s->reported_key);
-        s->is_due = (is_asked || is_behind || now_ms >= s->refresh_ms) && now_ms >= s->retry_ms;
+        if (is_asked || is_behind || now_ms >= s->refresh_ms)
+            fetch(s, now_ms);
         done_ns = min_u64(done_ns, max_u64(s->failed_ns, is_behind ? 0 : s->fetched_ns));
     }
-    start_due_fetches(c, page.server_count, now_ms);
     return done_ns;
 }
 

@@ -27,9 +27,6 @@
 /* rpcd's timeout for a forwarded call. It is longer than the timeout of consensus, so that the caller gets the more
  * specific error from consensus. */
 #define TIMEOUT_MS (CALL_LONGEST_MS + 1000)
-/* Read-only calls have a lower limit of forwarded calls in flight, so that monitoring cannot block an operator's
- * command. */
-#define READS_IN_FLIGHT_MAX (CALLS_IN_FLIGHT_MAX - 8)
 
 #define UNREADABLE "gave an answer that cannot be read"
 

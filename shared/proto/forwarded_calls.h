@@ -8,6 +8,9 @@
 #define CALL_ANSWER_MAX_BYTES ((size_t)4 << 20)
 #define CALL_LONGEST_MS 28000 /* The deadline of a forwarded call. The slowest method takes 25 s. */
 #define CALLS_IN_FLIGHT_MAX 32
+/* Read-only calls have a lower limit of forwarded calls in flight, so that monitoring cannot block an operator's
+ * command. */
+#define READS_IN_FLIGHT_MAX (CALLS_IN_FLIGHT_MAX - 8)
 
 struct msg_call {
     char member[SERVER_ID_SIZE]; /* The destination in MSG_CALL, or the sender in MSG_SERVE. */

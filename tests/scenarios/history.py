@@ -211,6 +211,22 @@ def history_has_what_has_just_happened(s):
         assert note in [line["why"] for line in lines_of(answer, "deploy")] or is_missing, note
 
 
+@scenario(nodes=6, block_time_ms=1000)
+def history_asks_all_members_at_once(s):
+    """Members that hang, or are far away, do not use up the time of the others."""
+    asked, *hung, _ = s.c.nodes
+    pids = [node.child_pid("rpcd") for node in hung]
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    try:
+        history(asked)  # Its fetches from those members stay open.
+        cl.wait_for(lambda: {m["node"] for m in history(asked)["missing"]} == {node.name for node in hung}, 10,
+                    "an answer that lacks only the members that hang")
+    finally:
+        for pid in pids:
+            cl.send_signal(pid, signal.SIGCONT)
+
+
 @scenario(block_time_ms=1000)
 def routine_events_leave_the_history_alone(s):
     lead = s.c.wait_sequencer()
