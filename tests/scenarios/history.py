@@ -87,9 +87,10 @@ def restart_all_paused(s, lead):
 
 
 def reorg_l1(s, lead):
-    before = len(lead.rewinds())
+    """rewinds() sees only the last 100 events, so their number need not grow."""
+    before = {e["sequence"] for e in lead.rewinds()}
     s.c.reorg_l1(2)
-    cl.wait_for(lambda: len(lead.rewinds()) > before, 30, "the rewind")
+    cl.wait_for(lambda: {e["sequence"] for e in lead.rewinds()} - before, 30, "the rewind")
 
 
 FAULTS = [transfer, crash_op_node, crash_leader, freeze_leader, lose_quorum, stop_building, halt_without_a_follower,
@@ -215,7 +216,8 @@ def history_has_what_has_just_happened(s):
 def history_asks_all_members_at_once(s):
     """Members that hang, or are far away, do not use up the time of the others."""
     asked, *hung, _ = s.c.nodes
-    pids = [node.child_pid("rpcd") for node in hung]
+    # A running supervisor would soon replace its rpcd.
+    pids = [pid for node in hung for pid in (node.process.pid, node.child_pid("rpcd"))]
     for pid in pids:
         os.kill(pid, signal.SIGSTOP)
     try:
@@ -223,7 +225,7 @@ def history_asks_all_members_at_once(s):
         cl.wait_for(lambda: {m["node"] for m in history(asked)["missing"]} == {node.name for node in hung}, 10,
                     "an answer that lacks only the members that hang")
     finally:
-        for pid in pids:
+        for pid in reversed(pids):
             cl.send_signal(pid, signal.SIGCONT)
 
 
