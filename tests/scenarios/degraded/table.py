@@ -4,7 +4,7 @@ import functools
 import pytest
 
 import scene
-from degraded import judge
+from degraded import judge, repeats
 from degraded.commands import COMMANDS
 from degraded.states import STATES
 
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.production_timing
 OPTIONS = {"form": False, "block_time_ms": 500, "flags": ["--raft.heartbeat-timeout=1s"],
            "sim": ["--sim=safe_after_blocks=4000", "--sim=no_sync=1"]}
 
-# The whole table takes hours, so all cells but these are nightly. They cover every degraded state.
+# All cells but these are nightly. They cover every degraded state.
 SAMPLE = {"broken_signer.node_restart_leader", "clients_lack_blocks.hand_back", "down.deploy", "drained.hand_back",
           "followers_lack_blocks.transfer", "frozen.demote_follower", "halted.unpause",
           "hung_disk.drain_and_stop_follower", "hung_disk.nothing", "hung_disk.remove_follower", "moved.nothing",
@@ -23,7 +23,8 @@ SAMPLE = {"broken_signer.node_restart_leader", "clients_lack_blocks.hand_back", 
           "unheard.nothing"}
 CELLS = {f"{state_name}.{command_name}": (state, command)
          for state_name, state in STATES.items() for command_name, command in COMMANDS.items()
-         if command.in_charge != "go" or state.can_occur_under_go}
+         if command.in_charge != "go" or state.can_occur_under_go
+         if not any(rule(state_name, command_name) for rule in repeats.RULES)}
 assert SAMPLE <= CELLS.keys(), f"the table has no cell {SAMPLE - CELLS.keys()}"
 
 

@@ -2,7 +2,7 @@
 import pytest
 
 import scene
-from procedures import accidents, judge, quorum_lost, quorum_returns, single_sequencer
+from procedures import accidents, judge, quorum_lost, quorum_returns, repeats, single_sequencer
 
 # The progress deadline must be the product's. The longer election timeout keeps a busy machine from adding accidents.
 pytestmark = [pytest.mark.production_timing, pytest.mark.timeout(420)]
@@ -16,11 +16,12 @@ PROCEDURES = {"switch": single_sequencer.Switch, "way_back": single_sequencer.Wa
 CELLS = {f"{name}.{step.__name__}.{accident_name}": (procedure, step, accident)
          for name, procedure in PROCEDURES.items() for step in procedure.list_steps()
          for accident_name, accident in accidents.ACCIDENTS.items()
-         if procedure.has_lost_machines or accident is not accidents.lost_machines_return}
+         if procedure.has_lost_machines or accident is not accidents.lost_machines_return
+         if not any(rule(procedure, step, accident) for rule in repeats.RULES)}
 CELLS |= {f"{name}.nothing": (procedure, procedure.list_steps()[-1], accidents.nothing)
           for name, procedure in PROCEDURES.items()}
 
-# The whole table takes about an hour, so all cells but these are nightly. They cover every procedure.
+# All cells but these are nightly. They cover every procedure.
 SAMPLE = {"switch.install_others.conductor_stops", "switch.install_others.machine_restarts",
           "way_back.start.op_node_restarts", "loss_from_voter.unpause.lost_machines_return",
           "loss_from_replica.unpause.lost_machines_return", "restore.force.step_is_repeated",
