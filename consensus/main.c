@@ -1,9 +1,9 @@
 /* The entry point of op-conductor-consensus, which runs Raft and stores blocks, or edits a stopped conductor's
  * storage. */
-#include "consensus/check_settings.h"
-#include "consensus/node.h"
 #include "consensus/offline/backup.h"
 #include "consensus/offline/force_new_cluster.h"
+#include "consensus/wiring/check_settings.h"
+#include "consensus/wiring/node.h"
 
 #include <malloc.h>
 #include <stdbool.h>

@@ -23,9 +23,8 @@ list(FILTER OC_HISTORY_SOURCES EXCLUDE REGEX "_json\\.c$")
 add_library(oc_history STATIC ${OC_HISTORY_SOURCES})
 target_link_libraries(oc_history PUBLIC oc_findings)
 
-file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS *.c access/*.c core/*.c status/*.c rpc/*.c methods/*.c metrics/*.c shadow/*.c
-     status_page/*.c history/*_json.c history_copies/*.c)
-list(FILTER OC_RPCD_SOURCES EXCLUDE REGEX "/main\\.c$")
+file(GLOB OC_RPCD_SOURCES CONFIGURE_DEPENDS access/*.c core/*.c status/*.c rpc/*.c methods/*.c metrics/*.c shadow/*.c
+     status_page/*.c history/*_json.c history_copies/*.c http/*.c wiring/*.c)
 add_library(oc_rpcd STATIC ${OC_RPCD_SOURCES} ${CMAKE_CURRENT_BINARY_DIR}/status_page_files.c)
 target_link_libraries(oc_rpcd PUBLIC oc_rpcd_commit oc_history oc_findings oc_outbound oc_http oc_loop
                                      PkgConfig::CJSON PkgConfig::CRYPTO)

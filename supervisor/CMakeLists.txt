@@ -5,8 +5,8 @@ oc_define_version(oc_conductor config/help.c)
 target_link_libraries(oc_conductor PUBLIC oc_shared)
 
 # Everything that runs processes and uses sockets.
-file(GLOB OC_SUPERVISOR_SOURCES CONFIGURE_DEPENDS *.c check/*.c process/*.c output/*.c)
-list(FILTER OC_SUPERVISOR_SOURCES EXCLUDE REGEX "/main\\.c$")
+file(GLOB OC_SUPERVISOR_SOURCES CONFIGURE_DEPENDS check/*.c events/*.c listeners/*.c notify/*.c output/*.c process/*.c
+     reload/*.c wiring/*.c)
 add_library(oc_supervisor STATIC ${OC_SUPERVISOR_SOURCES})
 target_link_libraries(oc_supervisor PUBLIC oc_conductor)
 

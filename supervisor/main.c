@@ -6,7 +6,7 @@
 #include "supervisor/check/check.h"
 #include "supervisor/config/config_file.h"
 #include "supervisor/output/standard_output.h"
-#include "supervisor/runtime.h"
+#include "supervisor/wiring/runtime.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -28,7 +28,15 @@ void core_publish_page(struct core *core)
 
 void core_exit(struct core *core, int code)
 {
+    if (core->is_exiting)
+        return;
+    core->is_exiting = true;
     core->io.exit(core->io.ctx, code);
+}
+
+bool core_has_rpcd(const struct core *core)
+{
+    return core->io.has_rpcd(core->io.ctx);
 }
 
 void core_mark_dirty(struct core *core)

@@ -1,7 +1,6 @@
 /* What all features of the consensus worker (commit/, rewind/, halt/ and so on) share: the configuration, the handles
  * of the lower layers, and the means to propose entries, wait for them and reply. A feature includes this header and
- * the headers of other features. It never includes the worker's top level, the files directly in consensus/, which it
- * calls only through struct core_io.
+ * the headers of other features. It never includes wiring/, which it calls only through struct core_io.
  *
  * Features read the fields of struct core directly, and change them only through the functions below. */
 #ifndef OC_CONSENSUS_CORE_CORE_H
@@ -25,6 +24,7 @@ struct core_io {
     void *ctx;
     void (*send_supervisor)(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd);
     void (*send_rpcd)(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd);
+    bool (*has_rpcd)(void *ctx);
     void (*publish_page)(void *ctx);
     void (*exit)(void *ctx, int code);
 };
@@ -62,6 +62,7 @@ struct core {
      * replacing. */
     bool is_paused;
     bool is_stopped; /* The conductor is stopped, so it starts no membership changes. */
+    bool is_exiting; /* core_exit has been called. */
     bool is_dirty;   /* The state that this worker publishes for other processes is out of date. */
 };
 
@@ -115,12 +116,13 @@ int core_propose_orders(struct core *core, const struct orders *orders, uint64_t
  * which the caller keeps, or -1. */
 void core_send_supervisor(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);
 void core_send_rpcd(struct core *core, enum msg_type type, uint64_t request_id, const void *body, int fd);
+bool core_has_rpcd(const struct core *core);
 /* Replies to an operator's request with MSG_MEMBER_RESULT. If `text` is NULL or empty, a failure gets the error code's
  * standard text. A success is published on the shared page first. */
 void core_reply(struct core *core, uint64_t request_id, int rc, const char *text);
 /* Rewrites this worker's shared page now, for a change that must be visible before the next message is sent. */
 void core_publish_page(struct core *core);
-/* Makes the worker exit after the current loop iteration. */
+/* Makes the worker exit after the current loop iteration. Only the first call's exit code counts. */
 void core_exit(struct core *core, int code);
 
 /* ---- updates ---- */

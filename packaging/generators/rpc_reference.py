@@ -14,7 +14,7 @@ Json = dict[str, Any]
 
 TABLE = "rpcd/rpc/method_table.h"
 DESCRIPTIONS = "rpcd/methods/descriptions.toml"
-ROUTERS = ("rpcd/routes.c", "rpcd/methods/commit_calls.h",
+ROUTERS = ("rpcd/http/routes.c", "rpcd/methods/commit_calls.h",
            "rpcd/status_page/status_page.c", "rpcd/status_page/event_stream.h")
 SOURCES = ("rpcd", "supervisor", "consensus", "shared")
 PARAM_TYPES = {"s": "string", "b": "boolean", "u": "integer", "e": "object", "j": "any"}

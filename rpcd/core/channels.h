@@ -1,5 +1,5 @@
 /* Owns rpcd's channels to the supervisor and to consensus, and sends messages on them. Incoming messages go to the
- * handlers that are passed to channels_new (rpcd/dispatch_messages.c).
+ * handlers that are passed to channels_new (rpcd/wiring/dispatch_messages.c).
  *
  * The channel to consensus closes whenever the consensus worker exits. Its pending requests then fail immediately, and
  * rpcd notifies the supervisor, which sends rpcd a new channel.

@@ -1,5 +1,6 @@
 # Whole conductors. Some objects stand in for the product's (see world.h), so they come before the libraries.
 file(GLOB OC_CONDUCTOR_SIM_SOURCES CONFIGURE_DEPENDS *.c ${CMAKE_SOURCE_DIR}/consensus/formation/*.c)
+list(FILTER OC_CONDUCTOR_SIM_SOURCES EXCLUDE REGEX "/manual_bootstrap\\.c$") # consensus.c stands in for it.
 add_executable(conductor_sim ${OC_CONDUCTOR_SIM_SOURCES} ${CMAKE_SOURCE_DIR}/tests/l1_attributes.c
                              ${CMAKE_SOURCE_DIR}/tests/op_node_simulator/quirks.c
                              ${CMAKE_SOURCE_DIR}/tests/unit/consensus/state/make_record.c)

@@ -1,7 +1,6 @@
 /* The consensus worker of one host: the real one, with a simulated loop and channels. */
-#include "consensus/dispatch_messages.h"
 #include "consensus/entries/level.h"
-#include "consensus/manual_bootstrap.h"
+#include "consensus/formation/manual_bootstrap.h"
 #include "consensus/rewind/adopt_head.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
@@ -17,9 +16,9 @@
 
 /* ---- in place of the channels ---- */
 
-static struct host *host_of(struct channels *l)
+static struct host *host_of(const struct node *n)
 {
-    return (struct host *)(void *)l;
+    return (struct host *)(void *)n->channels;
 }
 
 static void channels_send(struct host *h, enum edge e, enum msg_type type, uint64_t request_id, const void *body,
@@ -28,14 +27,14 @@ static void channels_send(struct host *h, enum edge e, enum msg_type type, uint6
     channel_send(h, e, type, request_id, body, msg_spec_get(type)->body_bytes, fd);
 }
 
-void channels_send_supervisor(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_supervisor(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    channels_send(host_of(l), CONS_TO_SUP, type, request_id, body, fd);
+    channels_send(host_of(ctx), CONS_TO_SUP, type, request_id, body, fd);
 }
 
-void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request_id, const void *body, int fd)
+static void send_rpcd(void *ctx, enum msg_type type, uint64_t request_id, const void *body, int fd)
 {
-    struct host *h = host_of(l);
+    struct host *h = host_of(ctx);
     const struct msg_commit_result *result = body;
     if (type == MSG_COMMIT_RESULT && result->rc == 0)
         for (unsigned i = 0; i < COMMITS_MAX; i++)
@@ -45,17 +44,16 @@ void channels_send_rpcd(struct channels *l, enum msg_type type, uint64_t request
         channels_send(h, CONS_TO_RPC, type, request_id, body, fd);
 }
 
-void node_exit(struct node *n, int code)
+static void exit_worker(void *ctx, int code)
 {
-    struct host *h = host_of(n->channels);
+    struct host *h = host_of(ctx);
     if (!h->storage.is_set_aside)
         world_fail(h->world, "consensus ends with code %d", code);
-    n->is_exiting = true;
 }
 
-void manual_bootstrap_discard_cluster(struct node *n)
+void manual_bootstrap_discard_cluster(struct core *core)
 {
-    world_fail(host_of(n->channels)->world, "a cluster makes way for another one");
+    world_fail(host_of(core->io.ctx)->world, "a cluster makes way for another one");
 }
 
 /* ---- life ---- */
@@ -65,7 +63,7 @@ static int on_apply(void *ctx, uint64_t index, uint64_t term, struct entry *e)
     struct node *n = ctx;
     const struct driver_io io = node_driver_io(n);
     int rc = io.apply(ctx, index, term, e);
-    check_applied(host_of(n->channels), index, term, e);
+    check_applied(host_of(n), index, term, e);
     return rc;
 }
 
@@ -75,7 +73,7 @@ static int on_restore(void *ctx, const struct snapshot *s)
     const struct driver_io io = node_driver_io(n);
     int rc = io.restore(ctx, s);
     if (rc == 0)
-        check_restored(host_of(n->channels), s);
+        check_restored(host_of(n), s);
     return rc;
 }
 
@@ -85,7 +83,7 @@ static void on_changed(void *ctx)
     const struct driver_io io = node_driver_io(n);
     io.changed(ctx);
     if (n->core.driver != NULL)
-        check_view(host_of(n->channels));
+        check_view(host_of(n));
 }
 
 static void start_driver(struct host *h)
@@ -137,7 +135,7 @@ static void connect_all(struct host *h)
 
 void node_form_cluster(struct node *n, const struct membership *m)
 {
-    struct host *h = host_of(n->channels);
+    struct host *h = host_of(n);
     if (h->storage.disk.log.last > 0)
         world_fail(h->world, "%s forms a cluster, and has a log", h->options.server_id);
     world_log(h->world, h, "forms a cluster");
@@ -157,7 +155,7 @@ void consensus_start(struct host *h)
     struct node *n = calloc(1, sizeof *n);
     if (n == NULL)
         abort();
-    node_wire(n);
+    node_wire(n, (struct core_io){.send_supervisor = send_supervisor, .send_rpcd = send_rpcd, .exit = exit_worker});
     h->node = n;
     h->cons = (struct process){.up = true, .up_at_ms = NEVER};
     h->last_applied = 0;
@@ -370,7 +368,7 @@ void consensus_step(struct host *h)
     if (node_deadline_ms(n) <= now_ms)
         node_tick(n);
     formation_tick(&n->core, &n->formation, now_ms);
-    if (n->is_exiting) {
+    if (n->core.is_exiting) {
         consensus_kill(h, true);
         world_empty_disk(h);
         return;

@@ -8,7 +8,7 @@
  *
  * At link time the simulator replaces these parts of the product:
  *   shared/base/clock.h, shared/shm/page.h                        stubs.c
- *   consensus/node{,_start}.c, consensus/dispatch_messages.h      consensus.c
+ *   consensus/node{,_start}.c, consensus/wiring/dispatch_messages.h      consensus.c
  *   consensus/disk/storage.h, consensus/disk/was_member_file.h    storage.c
  *   consensus/disk/retention/retention.h                                       retained_payloads.c
  *   consensus/peers/peers.h                                       peers.c, peer_probe.c
@@ -17,7 +17,7 @@
 #ifndef OC_TESTS_SIMULATION_WORLD_H
 #define OC_TESTS_SIMULATION_WORLD_H
 
-#include "consensus/node.h"
+#include "consensus/wiring/node.h"
 #include "rpcd/commit/commit_decisions.h"
 #include "shared/shm/page_contents.h"
 #include "supervisor/conductor/conductor.h"

@@ -34,7 +34,7 @@ SUPERVISOR_MUST_NOT_CALL = {
 RAFT_USERS = re.compile(r"consensus/(raft/.*|entries/configuration\.c)$")
 # For each subfolder, the subfolders of the same top folder that it may include. Each must be listed earlier, so the includes
 # form no cycle. Any process may include all of shared/. The files at the top of a process's folder may include all of its
-# subfolders, and no subfolder may include them.
+# subfolders, and no subfolder may include them. TOP_FILES lists them.
 MAY_INCLUDE = {
     "shared": {
         "base": "",
@@ -69,6 +69,11 @@ MAY_INCLUDE = {
         "conductor/batcher": "conductor/observe",
         "conductor": "conductor/batcher conductor/decide conductor/fence conductor/incident conductor/observe "
                      "conductor/sequencer config",
+        "events": "process",
+        "listeners": "config",
+        "notify": "config output process",
+        "reload": "config events process",
+        "wiring": "check conductor config events listeners notify output process reload",
     },
     "consensus": {
         "entries": "",
@@ -78,7 +83,6 @@ MAY_INCLUDE = {
         "disk": "entries raft",
         "peers": "entries raft tls",
         "rules": "entries state",
-        "calls": "peers",
         "core": "disk entries peers raft rules state",
         "disk/retention": "disk",
         "recovery": "rules",
@@ -92,6 +96,11 @@ MAY_INCLUDE = {
         "membership": "backfill core entries transfer",
         "export": "backfill core entries",
         "formation": "core disk entries membership peers",
+        "calls": "core entries peers",
+        "certificates": "core tls",
+        "election": "core",
+        "wiring": "backfill calls certificates commit core disk disk/retention election entries export formation halt "
+                  "membership rewind rules state transfer",
     },
     "healthd": {
         "rpc": "",
@@ -123,13 +132,17 @@ MAY_INCLUDE = {
         "history": "status status_reader",
         "history_copies": "core status",
         "methods": "commit core history history_copies metrics rpc status status_reader",
+        "http": "access core methods metrics shadow status status_page",
+        "wiring": "core http methods shadow",
     },
 }
+TOP_FILES = {"supervisor": {"main.c"}, "consensus": {"main.c"}, "rpcd": {"main.c"}, "shared": set(),
+             "healthd": {"main.c", "healthd.c", "healthd.h"}}
 # These only look and judge: they send nothing, log nothing and read no clock.
 PURE = re.compile(r"supervisor/conductor/(observe|fence|decide|incident|batcher)/|consensus/rules/|rpcd/(commit|history)/")
 EFFECTS = re.compile(r'#include "shared/(base/log|base/clock|ipc/\w+)\.h"')
 # Their time limits stand in shared/base/time_limits.h.
-DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|silent_supervisor|core/leader_view|"
+DECIDES = re.compile(r"supervisor/conductor/|consensus/(state/|rules/|election/silent_supervisor|core/leader_view|"
                      r"rewind/(move_head|evidence_query))")
 TIME_LIMIT = re.compile(r"#define \w+_(NS|MS|S)\b|\b\d+ \* MS_NS\b(?<!1000 \* MS_NS)")
 
@@ -169,6 +182,8 @@ def check_layers(errors):
         found = {p.parent.relative_to(ROOT / top).as_posix() for p in sources(top)} - {"."}
         errors += [f"{top}/{name}/ is not listed in MAY_INCLUDE" for name in sorted(found - set(layers))]
         errors += [f"MAY_INCLUDE lists {top}/{name}/, which has no sources" for name in layers if name not in found]
+        errors += [f"{top}/{p.name} belongs into the folder of its feature, or into wiring/" for p in sources(top)
+                   if p.parent == ROOT / top and p.name not in TOP_FILES[top]]
         earlier = set()
         for name, allowed in layers.items():
             errors += [f"MAY_INCLUDE must list {top}/{other}/ before {top}/{name}/, which includes it"

@@ -1,6 +1,6 @@
 /* Which campaign delay a status report leads to. The driver and the peers are made up. */
 #include "consensus/core/core.h"
-#include "consensus/election_preference.h"
+#include "consensus/election/election_preference.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,20 +1,20 @@
 /* Tests the callback with which the Raft driver applies a committed entry. */
-#include "consensus/manual_bootstrap.h"
-#include "consensus/node.h"
+#include "consensus/formation/manual_bootstrap.h"
+#include "consensus/wiring/node.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_history.h"
 
 #define VERSION_AT 4 /* The offset of the version in a proposal's header. */
 
-void node_exit(struct node *n, int code)
+static void fail_on_exit(void *ctx, int code)
 {
-    (void)n;
+    (void)ctx;
     fail_msg("unexpected exit with code %d", code);
 }
 
-void manual_bootstrap_discard_cluster(struct node *n)
+void manual_bootstrap_discard_cluster(struct core *core)
 {
-    (void)n;
+    (void)core;
     fail_msg("the cluster was discarded");
 }
 
@@ -28,6 +28,7 @@ static void an_entry_of_a_newer_release_stops_the_driver(void **state)
 {
     static struct node node;
     (void)state;
+    node.core.io.exit = fail_on_exit;
     node.core.state = state_new(64, 1 << 20);
     struct entry *e = make_adopt(NULL, make_block(100, 1));
     entry_payload(e)[VERSION_AT] = PROPOSAL_VERSION + 1;

@@ -1,6 +1,6 @@
 /* What consensus does while its supervisor hangs: only the driver and the peers are made up. */
 #include "consensus/core/core.h"
-#include "consensus/silent_supervisor.h"
+#include "consensus/election/silent_supervisor.h"
 #include "shared/base/log.h"
 
 #include <setjmp.h>

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "rpcd/admin_credentials.h"
+#include "rpcd/access/admin_credentials.h"
 
 #include <sys/socket.h>
 #include <unistd.h>

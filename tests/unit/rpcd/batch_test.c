@@ -9,8 +9,8 @@
 #include "http_helper.h"
 
 #include "rpcd/core/rpcd.h"
+#include "rpcd/http/routes.h"
 #include "rpcd/metrics/call_metrics.h"
-#include "rpcd/routes.h"
 #include "tests/listen.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* The admin socket's file: where it is put, who may use it, and whose file is never touched. */
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
-#include "supervisor/admin_socket.h"
+#include "supervisor/listeners/admin_socket.h"
 #include "testing.h"
 
 #include <errno.h>

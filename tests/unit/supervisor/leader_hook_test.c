@@ -1,5 +1,5 @@
 /* The leader-change hook with a real shell and a made-up clock. */
-#include "supervisor/leader_hook.h"
+#include "supervisor/notify/leader_hook.h"
 
 #include <fcntl.h>
 #include <setjmp.h>

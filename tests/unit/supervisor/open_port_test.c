@@ -1,7 +1,7 @@
 /* Listening addresses: what is accepted, and errors that name the address and the fix. */
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
-#include "supervisor/open_port.h"
+#include "supervisor/listeners/open_port.h"
 #include "testing.h"
 
 #include <errno.h>

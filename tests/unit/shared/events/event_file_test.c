@@ -5,7 +5,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/events/event_ring.h"
-#include "supervisor/event_recorder.h"
+#include "supervisor/events/event_recorder.h"
 #include "tests/unit/testing.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Stamps, and how records that come again and again are thinned out. */
 #include "shared/base/clock.h"
 #include "shared/events/event_ring.h"
-#include "supervisor/event_recorder.h"
+#include "supervisor/events/event_recorder.h"
 #include "tests/unit/testing.h"
 
 #include <stdio.h>
