@@ -81,8 +81,9 @@ static struct decide_output decide_without_transfer(const struct decide_input *i
         return wait_for(in->step, DECIDE_NEVER);
     if (in->must_stop && in->sequencer >= SEQUENCER_MAY_RUN && in->may_command && in->mode != MODE_MANUAL)
         return act_after(in, &in->stop, DECIDE_STOP, "op-node is building on blocks that consensus rejects");
-    if (in->lacks_recover_mode && in->may_command && in->mode == MODE_SEQUENCE)
-        return act_after(in, &in->stop, DECIDE_STOP, "the sequencing window has expired");
+    /* With a permit, consensus would accept the block that op-node has sealed without the mode. */
+    if (in->lacks_recover_mode && in->mode != MODE_MANUAL)
+        return keep_stopped(in, WAIT_OP_NODE, "the sequencing window has expired");
     /* The commit permit is granted even in MODE_MANUAL, so that a sequencer which an operator started also gets one. */
     if (runs && in->permit == PERMIT_STATUS_GRANTABLE)
         return act(DECIDE_PERMIT, "the sequencer runs on the consensus head");

@@ -28,8 +28,7 @@ void recover_mode_on_time(struct sequencer *q)
 {
     const struct facts *f = q->facts;
     const bool is_obsolete = !f->needs_recover_mode && q->recover_mode.state != RECOVER_MODE_UNTOUCHED;
-    const bool is_set_in_place =
-        recover_mode_is_missing(q) && sequencer_leads(q) && (facts_is_manual(f) || facts_is_drained(f));
+    const bool is_set_in_place = recover_mode_is_missing(q) && sequencer_leads(q) && facts_is_manual(f);
     if (!is_obsolete && !is_set_in_place)
         return;
     if (q->step != STEP_NONE || f->now_ns < q->recover_mode.not_before_ns || !facts_may_command(f) ||

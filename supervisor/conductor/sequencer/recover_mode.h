@@ -5,7 +5,7 @@
  *
  * A sequencer that runs without the mode is stopped and started again. Setting the mode would not do: op-node may have
  * sealed a block on the first derived one, and repeats that commit until consensus has adopted the derived block and
- * accepts it. The mode is set in place only if this conductor would not start the sequencer again.
+ * accepts it. The mode is set in place only if an operator controls the sequencer. A drained leader stays stopped.
  *
  * The conductor turns the mode off only if it has turned it on, whether or not it still leads. An unmanaged op-node
  * outlives the conductor, so the history records each change, and the next run continues from there. */

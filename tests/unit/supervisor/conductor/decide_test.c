@@ -33,7 +33,9 @@ static bool make_input(unsigned code, struct decide_input *in)
     in->step = steps[take(&code, 5)];
     in->may_command = take(&code, 2);
     in->recovery = take(&code, RECOVER_BY_COUNT);
-    in->must_stop = take(&code, 2);
+    const unsigned harm = take(&code, 3);
+    in->must_stop = harm == 1;
+    in->lacks_recover_mode = harm == 2 && in->sequencer == SEQUENCER_RUNS;
     in->permit = take(&code, PERMIT_STATUS_COUNT);
     in->start = take(&code, 2) != 0 ? (struct wait){WAIT_QUIET, LATER} : (struct wait){0};
     in->stop = (struct wait){WAIT_RETRY, take(&code, 2) != 0 ? LATER : NOW};
@@ -45,6 +47,11 @@ static bool make_input(unsigned code, struct decide_input *in)
 static bool forbids_sequencing(const struct decide_input *in)
 {
     return in->mode == MODE_HALT || in->mode == MODE_REPLICA;
+}
+
+static bool builds_harmful_blocks(const struct decide_input *in)
+{
+    return in->must_stop || in->lacks_recover_mode;
 }
 
 static bool is_allowed(const struct decide_input *in, enum decide_action action)
@@ -69,7 +76,8 @@ static bool is_allowed(const struct decide_input *in, enum decide_action action)
         if (!leads && in->step == WAIT_START)
             return commands && in->stop.until_ns <= NOW;
         return commands && in->stop.until_ns <= NOW && in->step == WAIT_NONE && in->sequencer >= SEQUENCER_MAY_RUN &&
-               (leads ? in->must_stop || (in->recovery != RECOVER_BY_REPLAY && in->permit != PERMIT_STATUS_HELD)
+               (leads ? builds_harmful_blocks(in) ||
+                            (in->recovery != RECOVER_BY_REPLAY && in->permit != PERMIT_STATUS_HELD)
                       : in->leadership != LEADERSHIP_UNKNOWN);
     case DECIDE_TRANSFER:
         return leads && failover_is_due(&in->failover) && in->step != WAIT_BLOCK_END && in->step != WAIT_TRANSFER;
@@ -94,9 +102,11 @@ static const char *find_broken_rule(const struct decide_input *in, const struct 
         return "a handover that is due comes first";
     if (!leads && is_allowed(in, DECIDE_STOP) && (is_deposed || in->step == WAIT_START) != (out->action == DECIDE_STOP))
         return "a sequencer is stopped when its node is known not to lead";
-    if (leads && (in->must_stop || forbids_sequencing(in)) && is_allowed(in, DECIDE_STOP) &&
+    if (leads && (builds_harmful_blocks(in) || forbids_sequencing(in)) && is_allowed(in, DECIDE_STOP) &&
         out->action != DECIDE_STOP && out->action != DECIDE_TRANSFER)
         return "a sequencer whose blocks do harm is stopped";
+    if (out->action == DECIDE_PERMIT && in->lacks_recover_mode && in->mode != MODE_MANUAL)
+        return "a sequencer without the recover mode that it needs gets no permit";
     if (out->action != DECIDE_NOTHING)
         return *out->why == '\0' ? "an action says why" : NULL;
     if (out->wait.until_ns <= NOW)
