@@ -58,7 +58,7 @@ static const struct flag FLAGS[] = {
     {"l1", "OP_NODE_L1_ETH_RPC", KIND_STR, AT(l1_url), "accepted; the simulator computes L1, and serves it at /l1"},
     {"syncmode", "OP_NODE_SYNCMODE", KIND_STR, AT(sync_mode),
      "execution-layer: like elsync; consensus-layer: like op-node"},
-    {"block-time-ms", NULL, KIND_U32, AT(block_time_ms), "50 to 60000"},
+    {"block-time-ms", NULL, KIND_U32, AT(block_time_ms), "20 to 60000"},
     {"l1-block-time-ms", NULL, KIND_U32, AT(l1_block_time_ms), "of the simulated L1 (3000); the same on all nodes"},
     {"sequencer.l1-confs", "OP_NODE_SEQUENCER_L1_CONFS", KIND_U32, AT(l1_confs),
      "L1 blocks that must follow one before it becomes an origin (0)"},
@@ -167,8 +167,8 @@ static int check(const struct config *cfg)
     const char *wrong = NULL;
     if (cfg->data_dir == NULL || cfg->data_dir[0] == '\0')
         wrong = "--data-dir is required: name a directory for the blocks";
-    else if (cfg->block_time_ms < 50 || cfg->block_time_ms > 60000)
-        wrong = "--block-time-ms must be between 50 and 60000";
+    else if (cfg->block_time_ms < 20 || cfg->block_time_ms > 60000)
+        wrong = "--block-time-ms must be between 20 and 60000";
     else if (cfg->l1_block_time_ms < 50)
         wrong = "--l1-block-time-ms must be at least 50";
     else if (cfg->payload_bytes > CONFIG_PAYLOAD_BYTES_MAX)

@@ -17,10 +17,10 @@ import records
 import sampling
 from clusters import RELAXED_TIMING
 
-SAMPLE_INTERVAL_S = 5
-ACTION_INTERVAL_S = 15
-GUEST_STAY_S = 5
-SAFE_AFTER_S = 60  # The simulated batcher's delay, which bounds the retained payloads.
+SAMPLE_INTERVAL_BLOCKS = 100
+ACTION_INTERVAL_BLOCKS = 250
+GUEST_STAY_BLOCKS = 100
+SAFE_AFTER_BLOCKS = 1200  # The simulated batcher's delay, which bounds the retained payloads.
 WORKERS = ("consensus", "healthd", "rpcd")
 
 
@@ -29,10 +29,13 @@ class AgingCluster(cl.Cluster):
 
     def __init__(self, directory, bin_dir, block_time_ms, payload_bytes):
         super().__init__(directory, 4, bin_dir, block_time_ms, payload_bytes, tokens=True, l1_rpc=True,
-                         sim_extra=[f"--sim=safe_after_blocks={SAFE_AFTER_S * 1000 // block_time_ms}"])
+                         sim_extra=[f"--sim=safe_after_blocks={SAFE_AFTER_BLOCKS}"])
         self.authority = certificates.Authority(directory / "ca")
         self.voters, self.replica = self.nodes[:3], self.nodes[3]
         self.guest_numbers = itertools.count(100)
+
+    def seconds_of(self, blocks):
+        return blocks * self.block_time_ms / 1000
 
     def start_node(self, node):
         node.dir.mkdir()
@@ -94,7 +97,7 @@ class AgingCluster(cl.Cluster):
         try:
             self.start_node(guest)
             self.add_replica(guest)
-            time.sleep(GUEST_STAY_S)
+            time.sleep(self.seconds_of(GUEST_STAY_BLOCKS))
             restarts = sampling.sample_status(guest)["restarts"]
         finally:
             try:  # A call that has timed out may still have added the guest.
@@ -111,7 +114,7 @@ def record_sample(c, recorder):
 
 
 def sample_until(is_over, c, recorder):
-    while not is_over.wait(SAMPLE_INTERVAL_S):
+    while not is_over.wait(c.seconds_of(SAMPLE_INTERVAL_BLOCKS)):
         record_sample(c, recorder)
 
 
@@ -119,7 +122,7 @@ def disturb(c, recorder, minutes):
     """An action may fail on a busy machine, so the run goes on. The verdict requires that most succeed."""
     actions = [c.transfer, c.reload, c.kill_worker, c.add_and_remove_member, c.transfer, c.restart_op_node]
     for action in itertools.cycle(actions):
-        time.sleep(ACTION_INTERVAL_S)
+        time.sleep(c.seconds_of(ACTION_INTERVAL_BLOCKS))
         if recorder.seconds() > 60 * minutes or (c.dir / "stop").exists() or not all(n.running() for n in c.nodes):
             return
         try:

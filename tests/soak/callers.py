@@ -10,7 +10,7 @@ import ssl
 
 import cluster as cl
 
-INTERVAL_S = 0.25
+INTERVAL_BLOCKS = 5
 METHODS = ("conductor_status", "conductor_leader", "conductor_latestUnsafePayload", "conductor_clusterMembership",
            "optimism_syncStatus")
 
@@ -35,7 +35,7 @@ def call_until(is_over, c, authority):
     context.check_hostname = False
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # The certificates of the tests have no extensions.
     for number in itertools.count():
-        if is_over.wait(INTERVAL_S):
+        if is_over.wait(c.seconds_of(INTERVAL_BLOCKS)):
             return
         with contextlib.suppress(OSError):  # That node's rpcd may just have been killed.
             call_once(c, context, number)

@@ -4,6 +4,8 @@ Some resources form a sawtooth: the memory of consensus and the disk usage grow 
 segment is deleted. A line through all samples would then depend on where in a tooth the run ends. The verdict
 therefore splits the time after the warm-up into windows that are longer than a tooth, and fits a line through the
 trough of each window. A leak raises these troughs, whereas a tooth or a burst of work does not.
+
+Growth is measured for a number of blocks, not of seconds, so that the limits hold for any length and pace of a run.
 """
 import collections
 import itertools
@@ -14,15 +16,20 @@ WINDOWS = 6
 WINDOW_SAMPLES_MIN = 10
 # A trough ignores this share of the lowest samples, such as one that lacks the connections to a restarting op-node.
 OUTLIER_SHARE = 0.05
-# The most that the troughs may grow in an hour. A rare event can add a histogram of about 20 metric series once,
-# whereas one series for each former member would add 37 an hour.
+# The most that the troughs may grow in LIMIT_BLOCKS, which come with about 40 actions of each kind and 14,000 callers.
+LIMIT_BLOCKS = 72_000
 PROCESS_LIMITS = {"memory_kb": 500, "descriptors": 2, "threads": 1, "mappings": 10}
 NODE_LIMITS = {"disk_mb": 20, "files": 2, "metric_series": 30}
-EXCLUDED_LEAK_KB = 1000  # A run that passes proves that consensus leaks less than this in an hour.
+# A single step of this size is no leak, although it exceeds the limit in a short run. For example, a rare event can add
+# a histogram of about 20 metric series once.
+SINGLE_STEPS = {"descriptors": 1, "threads": 1, "mappings": 4, "files": 1, "metric_series": 20}
+EXCLUDED_LEAK_KB = 1000  # A run that passes proves that consensus leaks less than this in LIMIT_BLOCKS.
 SUPERVISOR = "op-conductor"
 WORKERS = ("consensus", "healthd", "rpcd")
 ACTIONS = ("transfer", "reload", "kill_worker", "add_and_remove_member", "restart_op_node")
 WORK_SHARE_MIN = 0.8  # A cluster that made fewer of its blocks, or completed fewer of its actions, proves too little.
+
+Extent = collections.namedtuple("Extent", "seconds blocks")
 
 
 def find_troughs(series, seconds):
@@ -35,40 +42,46 @@ def find_troughs(series, seconds):
     return [sorted(window, key=lambda point: point[1])[int(OUTLIER_SHARE * len(window))] for window in windows]
 
 
-def growth_per_hour(troughs):
+def growth_per_second(troughs):
     """Returns the median slope of all pairs (the Theil-Sen estimator), which a single outlier does not move."""
-    return 3600 * statistics.median((b[1] - a[1]) / (b[0] - a[0]) for a, b in itertools.combinations(troughs, 2))
+    return statistics.median((b[1] - a[1]) / (b[0] - a[0]) for a, b in itertools.combinations(troughs, 2))
 
 
-def judge_series(name, series, seconds, limit, excluded_leak=None):
+def is_single_step(troughs, size):
+    steps = [b[1] - a[1] for a, b in itertools.pairwise(troughs)]
+    return max(steps) <= size and sum(steps) <= max(steps)
+
+
+def judge_series(owner, resource, series, extent, excluded_leak=None):
     """Returns a line for the report, and a failure or None."""
-    troughs = find_troughs(series, seconds)
+    name, limit = f"{owner} {resource}", (PROCESS_LIMITS | NODE_LIMITS)[resource]
+    troughs = find_troughs(series, extent.seconds)
     if troughs is None:
         return f"{name:40} too few samples", f"{name} has too few samples"
-    growth = growth_per_hour(troughs)
+    growth = growth_per_second(troughs) * extent.seconds / extent.blocks * LIMIT_BLOCKS
     line = f"{name:40} {growth:+8.1f} {limit:6}   " + " ".join(f"{value:g}" for _, value in troughs)
-    if growth > limit:
-        return line, f"{name} grows by {growth:.1f} an hour, and the limit is {limit}"
+    if growth > limit and not is_single_step(troughs, SINGLE_STEPS.get(resource, 0)):
+        return line, f"{name} grows by {growth:.1f} in {LIMIT_BLOCKS} blocks, and the limit is {limit}"
     if excluded_leak is not None and growth + excluded_leak <= limit:
-        return line, f"{name} falls by {-growth:.1f} an hour, which could hide a leak of {excluded_leak} an hour"
+        return line, f"{name} falls by {-growth:.1f} in {LIMIT_BLOCKS} blocks, which could hide a leak"
     return line, None
 
 
-def judge_resources(samples, never_killed, seconds):
+def judge_resources(samples, never_killed, extent):
     """Yields the results of judge_series for each node, and for the processes that live as long as the run."""
     for node in samples[0]["nodes"]:
         values = [(sample["t"], sample["nodes"][node]) for sample in samples]
-        for resource, limit in NODE_LIMITS.items():
+        for resource in NODE_LIMITS:
             if resource == "metric_series" and node not in never_killed:
                 continue  # Each kill of a worker resets its series, so their number shows only how recent that was.
             series = [(t, of_node[resource]) for t, of_node in values if resource in of_node]
-            yield judge_series(f"{node} {resource}", series, seconds, limit)
+            yield judge_series(node, resource, series, extent)
         for process in (SUPERVISOR, *WORKERS) if node in never_killed else (SUPERVISOR,):
             lives = [(t, of_node["processes"][process]) for t, of_node in values if process in of_node["processes"]]
-            for resource, limit in PROCESS_LIMITS.items():
+            for resource in PROCESS_LIMITS:
                 excluded_leak = EXCLUDED_LEAK_KB if (process, resource) == ("consensus", "memory_kb") else None
                 series = [(t, of_process[resource]) for t, of_process in lives]
-                yield judge_series(f"{node} {process} {resource}", series, seconds, limit, excluded_leak)
+                yield judge_series(f"{node} {process}", resource, series, extent, excluded_leak)
 
 
 def find_deaths(samples, actions, ends):
@@ -122,8 +135,10 @@ def judge(records, acknowledged):
         lines.append(f"{name}: {sum(successes)} of {len(successes)} succeeded")
         if not successes or sum(successes) < WORK_SHARE_MIN * len(successes):
             failures.append(f"{name} succeeded only {sum(successes)} of {len(successes)} times")
-    lines.append(f"{'resource':40} {'per hour':>8} {'limit':>6}   troughs")
-    for line, failure in judge_resources(samples, settings["never_killed"], seconds):
+    if blocks == 0:
+        return lines, failures
+    lines.append(f"{f'resource, and its growth in {LIMIT_BLOCKS} blocks':49} {'limit':>6}   troughs")
+    for line, failure in judge_resources(samples, settings["never_killed"], Extent(seconds, blocks)):
         lines.append(line)
         if failure:
             failures.append(failure)

@@ -1,15 +1,17 @@
-"""Checks the verdict of the soak test on synthetic runs of two hours."""
+"""Checks the verdict of the soak test on synthetic runs of the default length and pace."""
 import random
 import unittest
 
 import verdict
 
-SECONDS, INTERVAL_S, BLOCK_TIME_MS = 7200, 5, 60_000
+SECONDS, INTERVAL_S, BLOCK_TIME_MS = 1320, 2, 20
 OLD, YOUNG = "sequencer-1", "sequencer-2"
 CHAIN = [(height, f"hash {height}") for height in range(SECONDS * 1000 // BLOCK_TIME_MS)]
+LIMIT_S = verdict.LIMIT_BLOCKS * BLOCK_TIME_MS / 1000  # The time for which the limits are stated.
+CYCLE_S = 36  # The time from one action of a kind to the next.
 
 
-def sawtooth(t, period_s=300, phase_s=0, height=3000):
+def sawtooth(t, period_s=80, phase_s=0, height=3000):
     return height * ((t + phase_s) % period_s) / period_s
 
 
@@ -41,40 +43,47 @@ class VerdictTest(unittest.TestCase):
     def expect_of_consensus(self, failure, memory_kb):
         self.expect(failure, make_run(OLD, "consensus", "memory_kb", memory_kb))
 
-    def test_a_leak_of_1_mb_an_hour_is_told_from_a_noisy_sawtooth(self):
+    def test_a_leak_of_14_bytes_a_block_is_told_from_a_noisy_sawtooth(self):
         rng = random.Random(1)
-        for period_s in (120, 273, 600, 850):
-            for phase_s in (0, 100, 200):
+        for period_s in (40, 73, 110):
+            for phase_s in (0, 20, 50):
                 def noisy(t):
                     return sawtooth(t, period_s, phase_s) + rng.uniform(0, 300)
 
                 with self.subTest(period_s=period_s, phase_s=phase_s):
                     self.expect_of_consensus(None, noisy)
-                    self.expect_of_consensus("consensus memory_kb grows", lambda t: noisy(t) + 1000 * t / 3600)
+                    self.expect_of_consensus("consensus memory_kb grows", lambda t: noisy(t) + 1000 * t / LIMIT_S)
+
+    def test_the_limits_follow_the_blocks(self):
+        run = make_run(OLD, "rpcd", "memory_kb", lambda t: 450 * t / LIMIT_S)
+        self.expect(None, run)
+        self.expect("rpcd memory_kb grows", run, CHAIN[:int(0.85 * len(CHAIN))])
 
     def test_warm_up_and_single_outliers_are_no_leak(self):
-        self.expect_of_consensus(None, lambda t: 10 * min(t, 1500))
-        self.expect_of_consensus(None, lambda t: 0 if t == 2000 else 5000)
-        self.expect(None, make_run(OLD, "healthd", "descriptors", lambda t: -3 if t in (2000, 3000, 4000) else 0))
-        self.expect(None, make_run(OLD, None, "metric_series", lambda t: 20 if t > 4500 else 0))
-        self.expect_of_consensus(None, lambda t: 50_000 if t > SECONDS - 300 else 0)
+        self.expect_of_consensus(None, lambda t: 10 * min(t, 300))
+        self.expect_of_consensus(None, lambda t: 0 if t == 400 else 5000)
+        self.expect(None, make_run(OLD, "healthd", "descriptors", lambda t: -3 if t in (400, 600, 800) else 0))
+        self.expect(None, make_run(OLD, None, "metric_series", lambda t: 20 if t > 800 else 0))
+        self.expect(None, make_run(OLD, "rpcd", "descriptors", lambda t: 1 if t > 800 else 0))
+        self.expect_of_consensus(None, lambda t: 50_000 if t > SECONDS - 60 else 0)
 
     def test_falling_memory_cannot_exclude_a_leak(self):
-        self.expect_of_consensus("could hide a leak", lambda t: -600 * t / 3600)
+        self.expect_of_consensus("could hide a leak", lambda t: -600 * t / LIMIT_S)
 
     def test_each_resource_is_checked(self):
-        self.expect("rpcd descriptors grows", make_run(OLD, "rpcd", "descriptors", lambda t: t // 900))
-        self.expect("healthd threads grows", make_run(OLD, "healthd", "threads", lambda t: t // 1800))
-        self.expect("consensus mappings grows", make_run(OLD, "consensus", "mappings", lambda t: t // 90))
-        self.expect("op-conductor memory_kb grows", make_run(YOUNG, "op-conductor", "memory_kb", lambda t: t / 3.6))
-        self.expect("disk_mb grows", make_run(YOUNG, None, "disk_mb", lambda t: 64 * (t // 1800)))
-        self.expect("files grows", make_run(YOUNG, None, "files", lambda t: t // 900))
-        self.expect("metric_series grows", make_run(OLD, None, "metric_series", lambda t: t // 90))
+        self.expect("rpcd descriptors grows", make_run(OLD, "rpcd", "descriptors", lambda t: 4 * t // LIMIT_S))
+        self.expect("healthd threads grows", make_run(OLD, "healthd", "threads", lambda t: 4 * t // LIMIT_S))
+        self.expect("consensus mappings grows", make_run(OLD, "consensus", "mappings", lambda t: t // CYCLE_S))
+        self.expect("op-conductor memory_kb grows",
+                    make_run(YOUNG, "op-conductor", "memory_kb", lambda t: 25 * (t // CYCLE_S)))
+        self.expect("disk_mb grows", make_run(YOUNG, None, "disk_mb", lambda t: 64 * (4 * t // LIMIT_S)))
+        self.expect("files grows", make_run(YOUNG, None, "files", lambda t: 4 * t // LIMIT_S))
+        self.expect("metric_series grows", make_run(OLD, None, "metric_series", lambda t: t // CYCLE_S))
         self.expect(None, make_run(OLD, None, "disk_mb", lambda t: sawtooth(t, height=64)))
 
     def test_missing_samples_do_not_pass(self):
         run = make_run()
-        for record in run[-200:-1]:
+        for record in run[-100:-1]:
             del record["nodes"][OLD]["disk_mb"]
         self.expect("disk_mb has too few samples", run)
         self.expect("has not reached its end", make_run()[:-1])
@@ -90,7 +99,8 @@ class VerdictTest(unittest.TestCase):
 
     def test_the_chain_must_grow_without_a_fork(self):
         self.expect("two acknowledged blocks, first 7", make_run(), [*CHAIN, (7, "another hash")])
-        self.expect("only 60 of 120 blocks", make_run(), CHAIN[:60])
+        self.expect("only 60 of 66000 blocks", make_run(), CHAIN[:60])
+        self.expect("only 0 of 66000 blocks", make_run(), [])
 
     def test_most_actions_must_succeed(self):
         failed = {"kind": "action", "name": "transfer", "error": "a timeout"}
