@@ -2,6 +2,8 @@
 """Builds op-conductor and runs a cluster of three nodes on this machine, each with
 a simulated op-node. A live table shows the cluster, and Ctrl-C stops it.
 
+  run                  does this, and is the default command
+
 While it runs, you can use these commands in a second terminal:
 
   status               prints the table once
@@ -21,6 +23,7 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import sys
 import textwrap
 import threading
@@ -31,6 +34,7 @@ import cluster as cl
 import table
 
 RESTART_DELAY_S = 3.0
+BUILD_DIR = cl.ROOT / "build/release"
 
 
 def fail(text):
@@ -285,7 +289,7 @@ class Remote:
             print("stopped")
 
 
-def parse_args():
+def make_parser():
     parser = argparse.ArgumentParser(prog="packaging/devnet",
                                      usage="packaging/devnet [COMMAND [TARGET]] [OPTIONS]", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -298,11 +302,18 @@ def parse_args():
     parser.add_argument("--flashblocks", action="store_true", help="publish and relay a flashblock every 250 ms")
     parser.add_argument("--dir", default=str(cl.ROOT / "build/devnet"), help="where data and logs go (default: build/devnet)")
     parser.add_argument("--for", type=float, dest="seconds", metavar="SECONDS", help="stop after this time")
-    parser.add_argument("--bin-dir", default=str(cl.ROOT / "build/release/bin"), help=argparse.SUPPRESS)
+    parser.add_argument("--bin-dir", metavar="DIR", help="run the programs in DIR, and build nothing")
     parser.add_argument("--verbose", action="store_true", help="print everything that the final check of the chain found")
+    return parser
+
+
+def parse_args():
+    parser = make_parser()
     own_end = sys.argv.index("ctl") + 1 if "ctl" in sys.argv else len(sys.argv)
     args = parser.parse_args(sys.argv[1:own_end])
     args.ctl_words = sys.argv[own_end:]
+    args.needs_build = args.bin_dir is None
+    args.bin_dir = args.bin_dir or str(BUILD_DIR / "bin")
     if args.argument == "ctl":
         parser.error(f"ctl comes before its command: packaging/devnet ctl {args.command}")
     if args.argument and args.command in ("run", "status", "stop"):
@@ -335,6 +346,21 @@ def prepare_dir(directory):
     marker.touch()
 
 
+def build():
+    """On a terminal, ninja shows its progress in one line."""
+    try:
+        # Configures only once: each time makes a new build ID, with which a running devnet could not restart its workers.
+        if not (BUILD_DIR / "build.ninja").exists():
+            say("configuring the build")
+            subprocess.run(["cmake", "--preset", "release"], cwd=cl.ROOT, stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(["cmake", "--build", "--preset", "release"], cwd=cl.ROOT, check=True,
+                       env={**os.environ, "NINJA_STATUS": "devnet: building [%f/%t] "})
+    except subprocess.CalledProcessError:
+        fail("the build failed: see the errors above")
+    except KeyboardInterrupt:
+        fail("the build was interrupted. The next run continues it")
+
+
 def run_conductorctl(args):
     program = pathlib.Path(args.bin_dir) / "conductorctl"
     if not program.exists():
@@ -354,6 +380,8 @@ def main():
         except (OSError, cl.RpcError, TimeoutError) as e:
             fail(str(e))
         return 0
+    if args.needs_build:
+        build()
     prepare_dir(args.dir)
     return Devnet(args).run()
 
