@@ -1,6 +1,6 @@
 """The real deploy, with its host scripts and the installer, takes three hosts through their life.
 
-tests/vm/operate does that with systemd, sshd and real clients.
+tests/vm/run does that with systemd, sshd and real clients.
 """
 import json
 import os

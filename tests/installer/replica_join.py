@@ -1,6 +1,6 @@
 """The installer adds a replica as a non-voter, and only if no voter would take it for a standby.
 
-Shell functions stand in for conductorctl. tests/vm/operate joins a real cluster.
+Shell functions stand in for conductorctl. tests/vm/run joins a real cluster.
 """
 import json
 import pathlib

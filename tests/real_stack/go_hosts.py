@@ -1,7 +1,7 @@
 """The hosts of docs/migrate.md: each runs a Go conductor as a service, and gets ours from the installer.
 
 A stack has no systemd, so this module does for the page's commands what the installer and systemctl would do.
-tests/vm/operate runs the real installer.
+tests/vm/run runs the real installer.
 """
 import json
 import re

@@ -20,12 +20,17 @@ exec chroot "$root" "$@"
 """
 
 
+def find_missing_emulators(files):
+    return [f"qemu-{name}-static (apt-get install qemu-user-static)" for name, arch in release_files.ARCHES.items()
+            if arch != release_files.ARCH and not shutil.which(f"qemu-{name}-static")
+            and any(archive.name.endswith(f"_{arch}.tar.gz") for archive in files.archives)]
+
+
 def enter(root, made_for):
     """The words before a command. An emulator is registered only in the user namespace that these make."""
     rule = ""
     if made_for != platform.machine():
         emulator = shutil.which(f"qemu-{made_for}-static")
-        assert emulator, f"qemu-{made_for}-static is missing (apt-get install qemu-user-static)"
         rule = f":other:M:18:\\x{ELF_MACHINES[made_for]:02x}\\x00::{emulator}:F"
     return ["unshare", "-Urm", "sh", "-ec", ENTER, "sh", str(root), rule]
 
@@ -47,7 +52,7 @@ def start(n, root, words, stack):
                                  stdout=log, stderr=log, start_new_session=True)
 
 
-def play(archive, scratch):
+def run_cluster(archive, scratch):
     print(f"== {archive.name} in a root without libraries", flush=True)
     root = scratch / archive.name
     top = release_files.unpack(archive, root / "anywhere")
@@ -82,3 +87,9 @@ def play(archive, scratch):
         ctl("backup", f"/storage/{first.name}", "/backup")
         assert os.listdir(root / "backup"), "the backup is empty"
     say(f"{ctl('--version').strip()}: three members with TLS and host names built blocks, and replaced their leader")
+
+
+def play(c, files):
+    """Other processors are emulated, which needs Linux 6.7."""
+    for archive in files.archives:
+        run_cluster(archive, c.scratch)

@@ -23,6 +23,7 @@ import env_files  # noqa: E402
 ETC = "/etc/op-conductor"
 LOOK = f"cat {ETC}/op-conductor.env {ETC}/jwt.hex; systemctl show -p MainPID op-conductor"
 DEAD_PORT = 9
+APT = "apt-get -y --allow-downgrades --reinstall -o APT::Sandbox::User=root"
 UNIT = "usr/lib/systemd/system/op-conductor.service"
 
 
@@ -90,7 +91,7 @@ def misses_no_block(c, what, act):
     c.wait_moving()
     verdict = c.check_journals("--between", str(before), str(int(time.time() * 1000)))
     say(f"{what}: longest gap {verdict['longest_gap_ms']:.0f} ms, {verdict['missed_slots']} missed slots")
-    assert verdict["missed_slots"] == 0, f"{what} has cost a block"
+    c.require_in_time(verdict["missed_slots"] == 0, f"{what} has cost a block")
     return result
 
 
@@ -212,9 +213,9 @@ def broken_release(c, operator, version):
     operator.mend_release()
 
 
-def play(c, files):
+def play(c, archive):
     print("== deploy on three machines", flush=True)
-    operator = Operator(c, files.archive)
+    operator = Operator(c, archive)
     set_up(c, operator)
     compare_with_systemd(c.vms[0])
     wrong_settings(c, operator)
@@ -254,46 +255,43 @@ def play(c, files):
     assert [server["suffrage"] for server in servers] == [0, 0, 0], servers
 
 
-def install_old(directory, plain, deb):
-    """A layer that has the package of ce5626a, installed by its own installer's means."""
-    with roots.overlay(directory, [plain]) as root:
-        releases.unpack(releases.SECOND, root / "root/old")
-        shutil.copy(deb, root / "root/old/old.deb")
-        roots.enter(root, ["sh", "-ec", "cd /root/old; apt-get update; packaging/install-deps --run; "
-                           "apt-get -y -o APT::Sandbox::User=root install ./old.deb"], "the old package", 600)
-    return directory / "upper"
-
-
 def play_upgrade(c, files):
-    print("== deploy upgrades a cluster of ce5626a", flush=True)
+    print("== deploy upgrades a cluster of the previous release's package", flush=True)
     operator = Operator(c, files.archive)
     first = c.vms[0]
-    first.shell(f"old/packaging/install --bootstrap --yes --node-command '{c.node_command(first)}'")
+    first.shell(f"op-conductor-install --bootstrap --yes --node-command '{c.node_command(first)}'")
     for vm in c.vms[1:]:
-        vm.shell(f"old/packaging/install --join - --yes --node-command '{c.node_command(vm)}'",
+        vm.shell(f"op-conductor-install --join - --yes --node-command '{c.node_command(vm)}'",
                  text_in=first.shell(f"conductorctl invite {vm.name}"))
     first.shell("conductorctl resume")
     c.wait_ready(*c.vms)
     c.wait_moving()
-    broken_release(c, operator, "v0.1.0")
+    broken_release(c, operator, first.status()["version"])
     operator.common = f"SET=node.rpc=http://127.0.0.1:{DEAD_PORT}"
     said = misses_no_block(c, "the new programs run, but are not ready", lambda: operator.deploy("--wait", "8", code=1))
-    assert "went back to the earlier programs" in said and all(vm.status()["version"] == "v0.1.0" for vm in c.vms), said
+    assert "went back to the earlier programs" in said and all(map(releases.runs_previous, c.vms)), said
     operator.common = ""
     said = misses_no_block(c, "deploy upgrades by the archive", operator.deploy)
     say(steps.last_lines(said))
     for vm in c.vms:
-        assert vm.status()["version"] != "v0.1.0"
+        assert not releases.runs_previous(vm)
         assert vm.shell("dpkg-query --search /usr/lib/op-conductor/ld.so").startswith("op-conductor:")
     misses_no_block(c, "deploy changes over to the .deb", lambda: operator.deploy(files.deb))
     for vm in c.vms:
         assert not (vm.root / "usr/lib/op-conductor").exists()
         assert f"OP_CONDUCTOR_RAFT_SERVER_ID={vm.name}\n" in vm.shell(f"cat {ETC}/op-conductor.env")
 
+    print("== apt takes one machine back, and forward again", flush=True)
+    shutil.copy(files.deb, first.root / "root/new.deb")
+    for deb, is_previous in (("ours.deb", True), ("new.deb", False)):
+        misses_no_block(c, f"apt installs {deb}", lambda: first.shell(f"{APT} install ./{deb}"))
+        assert releases.runs_previous(first) == is_previous
+        first.shell(f"conductorctl transfer {first.name} && conductorctl wait-ready --publishing")
 
-def play_growth(c, files):
+
+def play_growth(c, archive):
     print("== a paused cluster grows from one host to three", flush=True)
-    operator = Operator(c, files.archive)
+    operator = Operator(c, archive)
     first, second, third = c.vms
     operator.node_flags = " --no-such-flag"
     assert "op-node does not answer" in operator.deploy("--wait", "4", code=1, vms=[first])

@@ -6,6 +6,7 @@ import shutil
 import time
 
 import outside_world as world
+import releases
 from deployed import ETC, Operator
 from machine import cl
 from pages import Reader, blocks
@@ -58,7 +59,8 @@ class Year:
         self.wait_well()
         gap_s = self.watch.longest_gap_s(start)
         say(f"{what}: {time.monotonic() - start:.0f} s, longest gap {gap_s:.1f} s at {world.BLOCK_S} s blocks")
-        assert gap_s < limit_s and not self.watch.replaced, f"{what} has cost a block"
+        assert not self.watch.replaced, f"{what} has replaced a block"
+        self.c.require_in_time(gap_s < limit_s, f"{what} has cost a block")
 
     @contextlib.contextmanager
     def edited(self, name, change):
@@ -244,10 +246,8 @@ def year(client, c, archive, programs, **settings):
 def play(client, c, archive, programs):
     with year(client, c, archive, programs) as y:
         deploy_first(y)
-        refuse_mistakes(y)
         cut_power(y)
         upgrade(y)
-        fail_changes(y)
         add_host(y)
         rotate(y)
         for vm in y.hosts:
@@ -255,21 +255,30 @@ def play(client, c, archive, programs):
                 vm.reboot()
 
 
-def play_old_example(c, archive, programs, old_archive):
-    """A cluster that release 0.5.0 has made from its example upgrades without a change to its cluster.ini."""
-    with year("op-geth", c, old_archive, programs) as y:
+def play_mistakes(client, c, archive, programs):
+    with year(client, c, archive, programs) as y:
+        deploy_first(y)
+        refuse_mistakes(y)
+        fail_changes(y)
+
+
+def play_old_example(client, c, archive, programs, old_archive):
+    """A cluster that the previous release has made from its example upgrades without a change to its cluster.ini."""
+    with year(client, c, old_archive, programs) as y:
         add_editor(y)
-        y.reader.at_workstation(["tar -xzf op-conductor_*.tar.gz --strip-components=1", "touch unused op-node.env",
-                                 "cp examples/op-geth.ini cluster.ini", "editor cluster.ini unused op-node.env unused"])
+        y.reader.at_workstation(["tar -xzf op-conductor_*.tar.gz --strip-components=1",
+                                 f"cp examples/{client}.ini cluster.ini",
+                                 "cp examples/l1.env . && touch op-node.env && chmod 600 *.env",
+                                 "editor cluster.ini l1.env op-node.env unused"])
         said = y.deploy()
         y.c.vms[0].shell("conductorctl unpause")
         y.wait_well()
         y.connect_batcher(said)
         secrets = [vm.shell("find /opt -name 'generated-*' | sort") for vm in y.hosts]
         y.reader.at_workstation([f"tar -xzf {archive.resolve()} --strip-components=1 --exclude=cluster.ini"])
-        with y.step("the cluster of 0.5.0 is upgraded"):
+        with y.step("the cluster is upgraded"):
             said = y.deploy()
         assert "has passed" in said and "fork" not in said and "keep their keys" not in said, said
-        assert not any(vm.status()["version"].startswith("v0.5") for vm in y.hosts)
+        assert not any(map(releases.runs_previous, y.hosts))
         assert secrets == [vm.shell("find /opt -name 'generated-*' | sort") for vm in y.hosts]
         assert y.deploy("--dry-run").count("would change nothing") == 4

@@ -12,15 +12,19 @@ from pages import blocks
 from steps import say
 
 OLD_BLOCKS = 300
-OLD_DATA = "/srv/chain/reth"
-COMMANDS = {
-    "l2-execution": f"""op-reth node --chain=/srv/chain/genesis.json --datadir={OLD_DATA} --disable-discovery --nat=none
+OLD_DATA = "/srv/chain/data"
+UNITS = "l2-execution l2-node"
+EXECUTION_COMMANDS = {
+    "op-reth": f"""op-reth node --chain=/srv/chain/genesis.json --datadir={OLD_DATA} --disable-discovery --nat=none
         --authrpc.jwtsecret=/srv/chain/jwt.hex --http --http.addr=0.0.0.0 --http.api=eth,net,web3,admin,miner
         --rollup.disable-tx-pool-gossip --ipcdisable --color=never --log.file.max-files=0""",
-    "l2-node": f"""op-node --sequencer.enabled --rollup.config=/srv/chain/rollup.json --l1={world.L1_RPC}
-        --l1.beacon={world.L1_BEACON} --rollup.l1-chain-config=/srv/chain/l1.json --l2=http://127.0.0.1:8551
-        --l2.jwt-secret=/srv/chain/jwt.hex --l2.enginekind=reth --rpc.enable-admin --rpc.addr=0.0.0.0 --rpc.port=9545
-        --p2p.no-discovery --p2p.bootnodes=, --p2p.sequencer.key={world.SEQUENCER_KEY}"""}
+    "op-geth": f"""op-geth --datadir={OLD_DATA} --syncmode=full --gcmode=archive --state.scheme=hash --nodiscover
+        --nat=none --authrpc.jwtsecret=/srv/chain/jwt.hex --http --http.addr=0.0.0.0 --http.api=eth,net,web3,admin,miner
+        --rollup.txpool.disable-gossip --cache=128 --ipcdisable"""}
+NODE_COMMAND = f"""op-node --sequencer.enabled --rollup.config=/srv/chain/rollup.json --l1={world.L1_RPC}
+    --l1.beacon={world.L1_BEACON} --rollup.l1-chain-config=/srv/chain/l1.json --l2=http://127.0.0.1:8551
+    --l2.jwt-secret=/srv/chain/jwt.hex --rpc.enable-admin --rpc.addr=0.0.0.0 --rpc.port=9545
+    --p2p.no-discovery --p2p.bootnodes=, --p2p.sequencer.key={world.SEQUENCER_KEY}"""
 UNIT = """[Service]
 ExecStart=/srv/chain/{}
 User=chain
@@ -36,12 +40,15 @@ def run_single_sequencer(y):
     """Returns the values that the example asks for."""
     old = y.c.vms[0]
     (old.root / "srv/chain").mkdir()
-    for name in ("op-node", "op-reth", "genesis.json", "rollup.json", "l1.json"):
+    for name in ("op-node", y.client, "genesis.json", "rollup.json", "l1.json"):
         shutil.copy(y.home / name, old.root / "srv/chain")
-    for name, command in COMMANDS.items():
+    if y.client == "op-geth":
+        old.shell(f"/srv/chain/op-geth init --datadir={OLD_DATA} --state.scheme=hash /srv/chain/genesis.json")
+    commands = EXECUTION_COMMANDS[y.client], f"{NODE_COMMAND} --l2.enginekind={y.client.removeprefix('op-')}"
+    for name, command in zip(UNITS.split(), commands):
         (old.root / f"etc/systemd/system/{name}.service").write_text(UNIT.format(" ".join(command.split())))
     old.shell(f"useradd -d /srv/chain chain && printf %064d 7 > /srv/chain/jwt.hex && chown -R chain /srv/chain && "
-              f"systemctl daemon-reload && systemctl enable --now {' '.join(COMMANDS)}")
+              f"systemctl daemon-reload && systemctl enable --now {UNITS}")
     cl.wait_for(lambda: world.height(old) >= 1, 120, "the first block")
     world.start_batcher(y.stack, [f"--rollup-rpc=http://{old.address}:9545", f"--l2-eth-rpc=http://{old.address}:8545"])
 
@@ -54,6 +61,15 @@ def run_single_sequencer(y):
     return {"OLD_NODE_PEER": f"/ip4/{old.address}/tcp/9222/p2p/{peer}", "OLD_DATADIR": OLD_DATA,
             "OLD_ENODE": re.sub("@.*", f"@{old.address}:30303", world.ask(old, "admin_nodeInfo")["enode"]),
             "OLD_NODE_UNIT": "l2-node", "OLD_EXECUTION_UNIT": "l2-execution"}
+
+
+def change_to_op_geth(y, enode):
+    """Follows the example's comment for op-geth."""
+    ini, peers = y.home / "cluster.ini", y.home / "examples/op-geth.toml"
+    old_host = re.compile(r"^\[seq-1\]$.*?(?=^\[)", re.M | re.S)
+    text = old_host.sub(old_host.search(ini.read_text())[0], (y.home / "examples/op-geth.ini").read_text())
+    ini.write_text(text.replace("--p2p.static={peers}", "--p2p.static={peers},<OLD_NODE_PEER>"))
+    peers.write_text(peers.read_text().replace("{quoted-peers}", f'{{quoted-peers}}, "{enode}"'))
 
 
 def wait_safe(vm):
@@ -79,15 +95,19 @@ def fail_to_switch(y, old):
     wait_safe(old)
 
 
-def play(c, archive, programs):
+def play(client, c, archive, programs):
     set_up, watch_sync, switch, take_over = blocks("migrate.md#from-a-single-sequencer")
-    with first_year.year("op-reth", c, archive, programs, genesis_age=OLD_BLOCKS * world.BLOCK_S) as y:
+    with first_year.year(client, c, archive, programs, genesis_age=OLD_BLOCKS * world.BLOCK_S) as y:
         old = y.c.vms[0]
-        first_year.add_editor(y, **run_single_sequencer(y))
-        pids = f"systemctl show -p MainPID {' '.join(COMMANDS)}"
+        values = run_single_sequencer(y)
+        first_year.add_editor(y, **values)
+        pids = f"systemctl show -p MainPID {UNITS}"
         before, began = old.shell(pids), time.monotonic()
         say(f"the single sequencer is at block {world.height(old)}")
-        said = y.reader.at_workstation(set_up, y.home)
+        y.reader.at_workstation(set_up[:2])
+        if client == "op-geth":
+            change_to_op_geth(y, values["OLD_ENODE"])
+        said = y.reader.at_workstation(set_up[2:])
         assert "next, " in said and "unpause" not in said, said
         for _ in range(30):
             say(said.splitlines()[-2])
@@ -115,10 +135,10 @@ def play(c, archive, programs):
         gaps_s = y.watch.gaps_s(began)
         missed = sum(gap_s // world.BLOCK_S - 1 for gap_s in gaps_s if gap_s >= 2 * world.BLOCK_S)
         say(f"{len(gaps_s)} blocks since step 1: longest gap {max(gaps_s):.1f} s, {missed:.0f} slots missed")
-        assert missed <= 1
+        c.require_in_time(missed <= 1, "the migration has cost more than one block")
         y.wait_peers()
         assert y.deploy("--dry-run").count("would change nothing") == 4
         with y.step("the old host reboots"):
             old.reboot()
-        assert old.shell(f"systemctl is-active {' '.join(COMMANDS)}", check=False).split() == ["inactive"] * 2
+        assert old.shell(f"systemctl is-active {UNITS}", check=False).split() == ["inactive"] * 2
         assert json.loads(old.shell("conductorctl members --json"))["servers"][3]["suffrage"] == 1

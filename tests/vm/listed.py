@@ -39,7 +39,8 @@ def everywhere(c, command):
         vm.shell(command)
 
 
-def play(c, deb):
+def play(c, debs):
+    deb = steps.boot(c, debs)
     first, second, third = c.vms
     print("== one configuration on three machines", flush=True)
     for vm in c.vms:
@@ -82,3 +83,4 @@ def play(c, deb):
         install(c, vm, deb)
     c.wait_moving()
     mends(c, f"{first.name} starts, and the lists are right", lambda: install(c, first, deb))
+    steps.stop_all(c)

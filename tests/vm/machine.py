@@ -27,6 +27,8 @@ def own_world():
     if not (CGROUP / "cgroup.procs").exists():  # version 1, which Debian 13 does not boot with
         subprocess.run(["umount", "--recursive", "--lazy", CGROUP], check=True)
         subprocess.run(["mount", "-t", "cgroup2", "cgroup2", CGROUP], check=True)
+    # systemd-nspawn keeps files there under each machine's name, which a concurrent run also uses.
+    subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "tmpfs", "/run/systemd/nspawn"], check=True)
     for command in (f"link add {BRIDGE} type bridge", f"addr add 10.55.0.254/24 dev {BRIDGE}", f"link set {BRIDGE} up",
                     "link set lo up"):
         subprocess.run(["ip", *command.split()], check=True)

@@ -17,19 +17,6 @@ DNF = "dnf -y --releasever=1 --disablerepo='*'"
 SHELL_SPEC = "Name: sh\nVersion: 1\nRelease: 1\nSummary: -\nLicense: -\nProvides: /bin/sh\n%description\n%files\n"
 
 
-def prepare(scratch, plain, files):
-    """Three layers. apt needs its network for the libraries, and must find them without backports."""
-    layers = []
-    for name, what in (("apt", "/root/ours.deb"), ("dnf", "dnf rpm"), ("cloud", "cloud-init")):
-        with roots.overlay(scratch / name, [plain]) as root:
-            shutil.copy(files.deb, root / "root/ours.deb")
-            roots.enter(root, ["sh", "-ec", "grep -r backports /etc/apt/sources.list* && exit 1; apt-get update; "
-                               "DEBIAN_FRONTEND=noninteractive apt-get -y "
-                               f"-o APT::Sandbox::User=root --no-install-recommends install {what}"], name, 600)
-        layers.append(scratch / name / "upper")
-    return layers
-
-
 def give_keys(vm, keys):
     (vm.root / "root/keys").mkdir()
     for name in ("ca.crt", "jwt.hex", f"{vm.name}.crt", f"{vm.name}.key"):

@@ -78,7 +78,7 @@ def check_coverage():
     played = {section: names.count(",") + 1 for names, section in re.findall(r'(.*) = blocks\("(.*)"\)', plays)}
     written = {f"{page}#{anchor}": len(found) for page in PAGES for anchor, found in manual.sections(page).items()}
     wrong = {section for section, _ in played.items() ^ written.items()} - NOT_FOR_DEPLOY - PLAYED_AS_SCENARIO
-    assert not wrong, f"the plays of tests/vm/operate do not match the command blocks of {sorted(wrong)}"
+    assert not wrong, f"the plays of tests/vm/run do not match the command blocks of {sorted(wrong)}"
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import ssl
 import threading
 
 import release_files
+import releases
 from deployed import ETC, Operator, looks, misses_no_block
 from machine import cl
 from pages import Reader, blocks
@@ -291,14 +292,14 @@ def play_plaintext(c, archive):
 
 def play_upgrade(c, archive, old_archive):
     by_deploy, by_hand = blocks("upgrading.md#rolling-upgrade")
-    pinned, roll_back, finalize = blocks("upgrading.md#downgrade-and-rollback")
+    [roll_back] = blocks("upgrading.md#downgrade-and-rollback")
     operator, reader = deploy_cluster(c, old_archive)
     new = release_files.unpack(archive, c.scratch / "new")
     shutil.copy(old_archive, operator.home)
     write_key(operator.home / "op-node.env")
 
     def count_old():
-        return sum(vm.status()["version"].startswith("v0.2.0") for vm in c.vms)
+        return sum(map(releases.runs_previous, c.vms))
 
     def deploy(what, block, common):
         operator.common = common
@@ -306,16 +307,15 @@ def play_upgrade(c, archive, old_archive):
         misses_no_block(c, what, lambda: reader.at_workstation(block, new, PATH=operator.home))
 
     assert count_old() == 3
-    deploy("deploy upgrades from 0.2.0", by_deploy, "SET=raft.max-level=4\nNODE_ENV_FILE=op-node.env")
+    deploy("deploy upgrades", by_deploy, "NODE_ENV_FILE=op-node.env")
     assert count_old() == 0
-    secrets = {(operator.home / "keys/jwt.hex").read_text(), *(vm.shell(f"cat {ETC}/jwt.hex") for vm in c.vms)}
-    assert len(secrets) == 1 and secrets.pop().endswith("\n")
-    deploy("deploy rolls back", roll_back, "SET=raft.max-level=4")
+    assert {vm.shell(f"cat {ETC}/jwt.hex") for vm in c.vms} == {(operator.home / "keys/jwt.hex").read_text()}
+    deploy("deploy rolls back", roll_back, "")
     assert count_old() == 3
-    for vm, block in zip(leader_last(c), (pinned, by_hand + finalize)):
+    for vm in leader_last(c)[:2]:
         check_key(vm)
         shutil.copytree(new, vm.root / "home/admin", symlinks=True, dirs_exist_ok=True)
-        misses_no_block(c, f"{vm.name} is upgraded by hand", lambda: reader.on(vm, block))
+        misses_no_block(c, f"{vm.name} is upgraded by hand", lambda: reader.on(vm, by_hand))
     assert count_old() == 1
-    deploy("deploy upgrades the rest, and unpins the level", by_deploy, "SET=raft.max-level=")
-    cl.wait_for(lambda: (status := c.vms[0].status())["level"] == status["highest_level"] > 4, 20, "the new level")
+    deploy("deploy upgrades the rest", by_deploy, "")
+    assert count_old() == 0

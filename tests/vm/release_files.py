@@ -8,7 +8,8 @@ import subprocess
 import roots
 
 SIMULATOR = roots.ROOT / "build/release/bin/op-node-sim"
-ARCH = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
+ARCHES = {"x86_64": "amd64", "aarch64": "arm64"}
+ARCH = ARCHES[platform.machine()]
 
 
 class Files:

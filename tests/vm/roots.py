@@ -5,15 +5,14 @@ import os
 import pathlib
 import shutil
 import subprocess
-import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CODENAMES = {"bookworm": "Debian 12", "trixie": "Debian 13"}
 # What a Debian VM has before anybody installs op-conductor, and the libraries that its package depends on: the
 # machines of the test have no way out of their network.
 MACHINE = "systemd,systemd-sysv,dbus,iproute2,passwd,procps,hostname,libpam-systemd,ca-certificates"
-LIBRARIES = {"bookworm": "libcjson1,libcurl4,libuv1,libwslay1,libraft0/bookworm-backports",
-             "trixie": "libcjson1,libcurl4t64,libuv1t64,libwslay1,libraft0,libllhttp9.2"}
+LIBRARIES = {"bookworm": "libcjson1,libcurl4,libuv1,libwslay1",
+             "trixie": "libcjson1,libcurl4t64,libuv1t64,libwslay1,libllhttp9.2"}
 
 
 def apt_lines(*command):
@@ -86,22 +85,6 @@ def enter(root, command, what, timeout_s):
     """Runs a command in a system without booting it, with this machine's network."""
     return run_quietly(["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--as-pid2", "-D", root,
                         f"--machine=oc-{os.getpid()}", "--resolv-conf=copy-host", "--timezone=off", "--", *command], what, timeout_s)
-
-
-def make_builder(directory, base, force):
-    """A layer above base with what packaging/install-deps installs. It is kept for the next run."""
-    stamp = directory / "recipe"
-    recipe = (ROOT / "packaging/install-deps").read_text(encoding="utf-8")
-    if not force and stamp.exists() and stamp.read_text(encoding="utf-8") == recipe:
-        return directory / "layer"
-    shutil.rmtree(directory, ignore_errors=True)
-    with tempfile.TemporaryDirectory(dir=directory.parent) as scratch:
-        with overlay(pathlib.Path(scratch), [base], directory / "layer") as root:
-            shutil.copy(ROOT / "packaging/install-deps", root / "root/install-deps")
-            enter(root, ["/root/install-deps", "--package"], "install-deps --package", 900)
-            (root / "root/install-deps").unlink()
-    stamp.write_text(recipe, encoding="utf-8")
-    return directory / "layer"
 
 
 def git(*arguments):

@@ -34,6 +34,13 @@ class Cluster:
     def __init__(self, vms, scratch):
         self.vms, self.scratch = vms, scratch
         self.genesis_time = int(time.time())
+        self.late = []
+
+    def require_in_time(self, is_in_time, complaint):
+        """A late block fails the play, but only at its end, so that one run shows what else is wrong."""
+        if not is_in_time:
+            say(f"TOO LATE: {complaint}")
+            self.late.append(complaint)
 
     def node_command(self, vm):
         peers = " ".join(f"--peer http://{other.address}:9545" for other in self.vms if other is not vm)
@@ -81,7 +88,7 @@ class Cluster:
         verdict = self.check_journals("--between", str(before), str(int(time.time() * 1000)))
         gap = round(verdict["longest_gap_ms"])
         say(f"{what}: longest gap {gap} ms at {BLOCK_MS} ms blocks, {verdict['missed_slots']} missed slots")
-        assert gap <= limit_ms, f"{what}: a gap of {gap} ms, at most {limit_ms} ms are allowed"
+        self.require_in_time(gap <= limit_ms, f"{what}: a gap of {gap} ms, at most {limit_ms} ms are allowed")
 
 
 def files_of(vm):
@@ -89,31 +96,21 @@ def files_of(vm):
     return set(vm.shell(f"find / \\( {prune} \\) -prune -o -print").splitlines())
 
 
-def build(first, scratch):
-    print("== vm1 builds the package and a second one with a higher version", flush=True)
-    start = time.monotonic()
-    say(first.shell("cd op-conductor && packaging/package", timeout_s=600).strip().splitlines()[-1])
-    say(f"built in {time.monotonic() - start:.0f} s")
-    tree = first.root / "root/op-conductor/build"
-    shutil.copy(tree / "package-tree/bin/op-node-sim", scratch)
-    shutil.copytree(tree / "package", scratch / "package")
-    first.shell("cd op-conductor && packaging/package --build 2 /root/newer", timeout_s=600)
-    debs = sorted((scratch / "package").glob("*.deb")), sorted((first.root / "root/newer").glob("*.deb"))
-    assert [len(d) for d in debs] == [1, 1], f"not one package each: {debs}"
-    return debs[0][0], shutil.copy(debs[1][0], scratch)
-
-
-def stage(vm, deb, newer, scratch):
-    """Copies to the machine what an operator would copy."""
-    target = vm.root / "root/stage/packaging"
-    target.mkdir(parents=True)
-    for name in ("install", "install-deps"):
-        shutil.copy(roots.ROOT / "packaging" / name, target)
-    shutil.copytree(roots.ROOT / "packaging/installer", target / "installer")
-    shutil.copytree(roots.ROOT / "packaging/debian", target / "debian")
-    shutil.copy(deb, target.parent)
-    shutil.copy(newer, target.parent / "newer.deb")
-    shutil.copy(scratch / "op-node-sim", vm.root / "usr/local/bin/op-node-sim")
+def boot(c, debs):
+    """Copies to the machines what an operator would copy. Returns the package."""
+    [deb], [newer] = debs.glob("first/*.deb"), debs.glob("newer/*.deb")
+    for vm in c.vms:
+        vm.start()
+        target = vm.root / "root/stage/packaging"
+        target.mkdir(parents=True)
+        for name in ("install", "install-deps"):
+            shutil.copy(roots.ROOT / "packaging" / name, target)
+        shutil.copytree(roots.ROOT / "packaging/installer", target / "installer")
+        shutil.copytree(roots.ROOT / "packaging/debian", target / "debian")
+        shutil.copy(deb, target.parent)
+        shutil.copy(newer, target.parent / "newer.deb")
+    say(c.vms[0].shell(". /etc/os-release; echo $PRETTY_NAME, $(systemctl --version | head -n 1)").strip())
+    return deb
 
 
 def join(c, vm, flags):
@@ -127,7 +124,7 @@ def install_all(c, deb):
     dry = first.shell(f"cd op-conductor && packaging/install --bootstrap --yes --dry-run --node-command '{c.node_command(first)}'")
     assert "would run: systemctl --quiet enable op-conductor" in dry, dry
     assert "op-conductor" not in first.shell("dpkg-query -W"), "--dry-run installed something"
-    say("vm1: " + last_lines(first.shell(f"cd op-conductor && packaging/install --bootstrap --yes --deb build/package/{deb.name} "
+    say("vm1: " + last_lines(first.shell(f"cd op-conductor && packaging/install --bootstrap --yes --deb ../stage/{deb.name} "
                                          f"--set metrics.enabled=true --node-command '{c.node_command(first)}'")))
     (second.root / "root/answers").write_text(f"# all that vm2 has to know\nNODE_COMMAND={c.node_command(second)}\n", encoding="utf-8")
     say("vm2: " + last_lines(join(c, second, f"--answers ../answers --deb {deb.name}")))
@@ -320,11 +317,12 @@ def leave_and_purge(c, files_before):
     c.wait_ready(*c.vms)
 
 
-def take_over_workers(c):
+def take_over_workers(c, debs):
     """Replaces the workers by those that attack (tests/sandbox), which also shows that the unit leaves them their sandbox."""
     print("== an attacker in each worker", flush=True)
     vm = c.vms[0]
-    vm.shell("cp --remove-destination op-conductor/build/package-tree/tests/captured/* /usr/libexec/op-conductor/ && systemctl restart op-conductor")
+    shutil.copytree(debs / "captured", vm.root / "root/captured")
+    vm.shell("cp --remove-destination captured/* /usr/libexec/op-conductor/ && systemctl restart op-conductor")
     reached = {}
     cl.wait_for(lambda: reached.update(captured.read_log(vm.shell("journalctl -q -o cat -u op-conductor")))
                 or len(reached) == len(captured.NEEDED), 30, "all workers to be taken over")
@@ -341,7 +339,9 @@ def show_services(vms):
                                               "journalctl --no-pager -q -o short-precise -u op-conductor -n 60 | grep -v Inserted", check=False), flush=True)
 
 
-def play(c, deb):
+def play(c, debs):
+    deb = boot(c, debs)
+    roots.copy_checkout(c.vms[0].root / "root/op-conductor")
     files_before = {vm.name: files_of(vm) for vm in c.vms[1:]}
     install_all(c, deb)
     look_at_unit(c)
@@ -353,30 +353,14 @@ def play(c, deb):
     watchdog(c)
     upgrade(c)
     leave_and_purge(c, files_before)
-    take_over_workers(c)
+    take_over_workers(c, debs)
+    stop_all(c)
 
 
-def run(story, vms, scratch, debs):
-    """Plays the story on fresh machines. Builds the packages if debs is None, and returns them."""
-    print("== three machines boot", flush=True)
-    for vm in vms:
-        vm.start()
-    say(vms[0].shell(". /etc/os-release; echo $PRETTY_NAME, $(systemctl --version | head -n 1)").strip())
-    deb, newer = debs or build(vms[0], scratch.parent)
-    for vm in vms:
-        stage(vm, deb, newer, scratch.parent)
-    c = Cluster(vms, scratch)
-    try:
-        story(c, deb)
-    except (RuntimeError, TimeoutError, AssertionError):
-        show_services(vms)
-        raise
+def stop_all(c):
     print("== all stop", flush=True)
-    for vm in vms:
+    for vm in c.vms:
         vm.shell("systemctl stop op-conductor")
         assert vm.shell("systemctl show -P Result op-conductor").strip() == "success"
         for mark in ("segfault", "core-dump", "AddressSanitizer"):
             assert mark not in vm.shell("journalctl -q -u op-conductor --no-pager"), f"{mark} in the log of {vm.name}"
-    verdict = c.check_journals()
-    say(f"journals are sound: {verdict['acknowledged']} blocks acknowledged, no fork")
-    return deb, newer

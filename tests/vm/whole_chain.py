@@ -1,7 +1,6 @@
 """One run of deploy gives a chain whose safe head advances, whichever machine loses power."""
 import contextlib
 import re
-import shutil
 import subprocess
 import time
 import types
@@ -104,9 +103,8 @@ def upgrade(y):
     assert y.deploy("--dry-run").count("would change nothing") == 4
 
 
-def play(c, archive, programs):
-    assert shutil.which("haproxy"), "this play needs haproxy"
-    with first_year.year("op-geth", c, archive, programs) as y:
+def play(client, c, archive, programs):
+    with first_year.year(client, c, archive, programs) as y:
         assert KEY not in first_year.deploy_first(y)
         assert y.stack.beacon.blobs, "op-batcher has posted no blob"
         check_key(y)
