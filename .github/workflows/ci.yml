@@ -31,6 +31,7 @@ jobs:
           - tests/check --stage linters
           - tests/check --stage simulators
           - tests/check --stage relaxed
+          - tests/check --stage tables
           - tests/check --stage production
           - tests/check --stage alone
     steps:
@@ -47,7 +48,7 @@ jobs:
         if: endsWith(matrix.command, 'linters')
         uses: actions/cache@v6
         with:
-          path: build/asan/clang-tidy
+          path: ~/.cache/op-conductor/clang-tidy
           key: clang-tidy-${{ github.run_id }}
           restore-keys: clang-tidy-
       - name: Restore the corpus of the nightly fuzzing

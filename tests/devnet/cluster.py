@@ -18,7 +18,6 @@ import signal
 import socket
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import types
@@ -88,7 +87,7 @@ ports_share = None  # (range, the locked file that keeps others out of it)
 def take_share():
     """This process's share of the ports, until it ends. The lock goes with the process, however it ends."""
     size = len(PORT_RANGE) // PORT_SHARES
-    directory = pathlib.Path(tempfile.gettempdir()) / f"op-conductor-ports-{os.getuid()}"
+    directory = pathlib.Path(f"/tmp/op-conductor-ports-{os.getuid()}")  # Runs with different TMPDIRs share the ports.
     directory.mkdir(mode=0o700, exist_ok=True)
     for number in random.sample(range(PORT_SHARES), PORT_SHARES):
         file = open(directory / str(number), "w", encoding="ascii")

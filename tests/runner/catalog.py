@@ -51,7 +51,8 @@ def from_markers(name, markers):
         return next((value for marker, value in by_marker.items() if marker in markers), default)
 
     return Test(name, "pytest", choose("check", nightly="nightly", smoke="run"),
-                choose("relaxed", alone="alone", production_timing="production"), "sanitizers" in markers)
+                choose("relaxed", alone="alone", table="tables", production_timing="production"),
+                "sanitizers" in markers)
 
 
 def print_pytest_items():

@@ -19,13 +19,22 @@ from jobs import Build, report, supervised, write
 COMPILER_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"
 
 
+def parse_shard(text):
+    """Neighbouring tests take about equally long, so a shard has every Nth test."""
+    part, count = map(int, text.split("/"))
+    if not 1 <= part <= count:
+        raise argparse.ArgumentTypeError(f"there is no part {part} of {count}")
+    return slice(part - 1, None, count)
+
+
 def parse_arguments(command, arguments):
-    usage = "%(prog)s [--list] [--nightly] [--stage STAGE] [NAME...] [-- PYTEST_OPTION...]"
+    usage = "%(prog)s [--list] [--nightly] [--stage STAGE] [--shard K/N] [NAME...] [-- PYTEST_OPTION...]"
     parser = argparse.ArgumentParser(prog=f"tests/{command}", usage=usage, add_help=False)
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--list", action="store_true")
     parser.add_argument("--nightly", action="store_true")
     parser.add_argument("--stage", choices=stages.STAGES)
+    parser.add_argument("--shard", type=parse_shard, default=slice(None))
     end = arguments.index("--") if "--" in arguments else len(arguments)
     options = parser.parse_intermixed_args(arguments[:end])
     options.for_pytest = arguments[end + 1:]
@@ -68,8 +77,8 @@ def select(command, options):
             sys.exit(f"error: no {'nightly ' if options.nightly else ''}test is named '{unknown[0]}' or matches it. "
                      "The option --list shows the names.")
         tests = list(dict.fromkeys(test for named in found.values() for test in named))
-    tests = [test for test in tests if options.stage in (None, test.stage)]
-    return tests or sys.exit(f"error: none of the selected tests is in the stage '{options.stage}'")
+    tests = [test for test in tests if options.stage in (None, test.stage)][options.shard]
+    return tests or sys.exit("error: none of the selected tests is in that stage or shard")
 
 
 def prepare(tests):

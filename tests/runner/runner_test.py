@@ -105,11 +105,24 @@ class RunnerTest(unittest.TestCase):
         self.expect(0, CHECK, "tests/check")
         self.expect(0, NIGHTLY, "tests/check", "--nightly")
 
-    def test_the_hosted_workflow_runs_every_stage(self):
+    def test_shards_divide_the_tests(self):
+        self.expect(0, ["long"], "tests/check", "--nightly", "--shard", "1/2")
+        self.expect(0, ["cell[a.c]"], "tests/check", "--nightly", "--shard", "2/2")
+        self.assertIn("no part 3 of 2", self.expect(2, [], "tests/check", "--shard", "3/2"))
+
+    def test_computing_continues_beside_clusters_but_not_beside_a_test_that_runs_alone(self):
+        self.write("linters.sh", "timeout 100 sh -c 'until grep -q failover ran; do sleep 0.1; done' && sleep 5 && "
+                                 "! grep flood ran")
+        self.expect(0, ["linters", "failover", "flood"], "tests/run", "ctest.linters", "failover", "flood")
+
+    def test_the_hosted_workflows_run_every_stage(self):
         tests = catalog.list_ctest(ROOT / "build/asan") + catalog.list_pytest()
         wanted = {"tests/run", *(f"tests/check --stage {test.stage}" for test in tests if test.command == "check")}
         listed = re.findall(r"^ +- (tests/.*)", (ROOT / ".github/workflows/ci.yml").read_text(), re.M)
         self.assertEqual(set(listed), wanted)
+        listed = re.findall(r'"tests/check --nightly --stage (\w+)(?: --shard \d+/\d+)?"',
+                            (ROOT / "tests/nightly/shards.toml").read_text())
+        self.assertEqual(set(listed), {test.stage for test in tests if test.command == "nightly"})
         self.expect(0, ["failover", "live"], "tests/check", "--stage", "production")
 
     def test_an_older_python_is_refused(self):

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Runs clang-tidy over all C files that clang_tidy_exempt.txt does not list: clang_tidy.py BUILD_DIR
 
-The analyzer takes several minutes, so BUILD_DIR/clang-tidy/ remembers what has passed.
+The analyzer takes several minutes, so ~/.cache/op-conductor/clang-tidy remembers what has passed, in any checkout.
 A file is checked again when it changes, or one of its headers, its flags, the checks or clang-tidy.
 """
 import concurrent.futures
+import contextlib
 import hashlib
 import json
 import os
@@ -19,6 +20,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("supervisor", "consensus", "healthd", "rpcd", "shared", "packaging", "tests")
 EXEMPT = "tests/static/clang_tidy_exempt.txt"
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "op-conductor/clang-tidy")
+UNUSED_RECORD_S = 30 * 86400
 # It overrides GCC's -std=c23, which Debian 12's clang knows only by this name.
 STANDARD = "-std=c2x"
 # The analyzer walks through a large heap. It is a fifth faster if malloc takes that in large steps and huge pages.
@@ -62,26 +65,30 @@ def flags_of(unit):
     return [word for word in words[:output] + words[output + 2:] if word not in ("-c", unit["file"])]
 
 
-def fingerprint(paths):
-    return {str(path): hashlib.sha256(path.read_bytes()).hexdigest() if path.exists() else None
-            for path in map(pathlib.Path, paths)}
+def fingerprint(root, paths):
+    """Files of the checkout get relative names, so that another checkout is compared by its own files."""
+    found = (pathlib.Path(os.path.normpath(root / path)) for path in paths)
+    return {str(path).removeprefix(f"{root}/"): hashlib.sha256(path.read_bytes()).hexdigest() if path.exists() else None
+            for path in found}
 
 
-def has_passed(record):
+def has_passed(root, record):
     try:
         known = json.loads(record.read_text(encoding="utf-8"))
     except (OSError, ValueError):
         return False
-    return known == fingerprint(known)
+    return known == fingerprint(root, known)
 
 
-def check_unit(root, build, unit, shown_headers):
+def check_unit(root, cache, unit, shown_headers):
     """Returns the findings, or None if it has passed before."""
     program, checks = shutil.which("clang-tidy"), root / ".clang-tidy"
-    record = build / "clang-tidy" / hashlib.sha256(unit["command"].encode()).hexdigest()
-    if has_passed(record):
+    name = shlex.join([unit["file"], *flags_of(unit)]).replace(str(root), "")
+    record = cache / hashlib.sha256(name.encode()).hexdigest()
+    if has_passed(root, record):
+        record.touch()
         return None
-    headers, begin = record.with_suffix(".d"), time.time()
+    headers, begin = record.with_suffix(f".{os.getpid()}.d"), time.time()
     done = subprocess.run([program, "-quiet", f"--config-file={checks}", f"--header-filter={shown_headers}",
                            unit["file"], "--", *flags_of(unit), STANDARD, f"-Wp,-MD,{headers}"],
                           cwd=unit["directory"], check=False, capture_output=True, text=True,
@@ -89,8 +96,9 @@ def check_unit(root, build, unit, shown_headers):
     if done.returncode != 0:
         return f"{done.stdout}{done.stderr}{unit['file']}: clang-tidy ended with {done.returncode}\n"
     names = shlex.split(headers.read_text(encoding="utf-8").replace("\\\n", " "))[1:]
-    inputs = fingerprint([program, checks, __file__, *[pathlib.Path(unit["directory"], name) for name in names]])
-    if all(os.stat(path).st_mtime < begin for path in inputs):  # else one was edited meanwhile
+    headers.unlink()
+    inputs = fingerprint(root, [program, checks, __file__, *[pathlib.Path(unit["directory"], name) for name in names]])
+    if all((root / path).stat().st_mtime < begin for path in inputs):  # else one was edited meanwhile
         record.write_text(json.dumps(inputs), encoding="utf-8")
     return ""
 
@@ -101,12 +109,16 @@ def note_progress(done, count):
         pathlib.Path(directory, "static.clang_tidy").write_text(f"{done} of {count} files", encoding="utf-8")
 
 
-def check(root, build, progress=lambda done, count: None):
+def check(root, build, cache, progress=lambda done, count: None):
     """Returns the findings, and how many files were checked anew."""
-    (build / "clang-tidy").mkdir(exist_ok=True)
+    cache.mkdir(parents=True, exist_ok=True)
+    for record in cache.iterdir():
+        with contextlib.suppress(FileNotFoundError):  # Another checkout uses the cache, too.
+            if record.stat().st_mtime < time.time() - UNUSED_RECORD_S:
+                record.unlink()
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         units, shown_headers, anew = list_units(root, build), header_filter(root), []
-        for done, result in enumerate(pool.map(lambda unit: check_unit(root, build, unit, shown_headers), units), 1):
+        for done, result in enumerate(pool.map(lambda unit: check_unit(root, cache, unit, shown_headers), units), 1):
             progress(done, len(units))
             if result is not None:
                 anew.append(result)
@@ -124,7 +136,7 @@ def main():
     if str(ROOT) not in (build / "compile_commands.json").read_text(encoding="utf-8"):
         sys.exit(f"{build} compiles no file of {ROOT}")
     count = len(list_units(ROOT, build))
-    findings, anew = check(ROOT, build, note_progress)
+    findings, anew = check(ROOT, build, CACHE, note_progress)
     print(findings or f"clang-tidy: no finding in {count} files, of which {count - anew} had passed before")
     return 1 if findings else 0
 

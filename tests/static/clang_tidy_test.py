@@ -18,6 +18,22 @@ def write(path, text):
 
 
 class ClangTidyTest(unittest.TestCase):
+    def setUp(self):
+        self.cache = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="op-conductor-test-")))
+
+    def test_another_checkout_is_judged_by_its_own_files(self):
+        for parts, is_checked_anew, has_finding in (("2", True, False), ("2", False, False), ("0", True, True)):
+            root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="op-conductor-test-")))
+            source = root / "shared/a.c"
+            write(root / clang_tidy.EXEMPT, "")
+            write(root / ".clang-tidy", CHECKS.format(""))
+            write(source, SOURCE.format("PARTS"))
+            write(source.with_suffix(".h"), HEADER.format(parts))
+            write(root / "compile_commands.json", json.dumps(
+                [{"directory": str(root), "file": str(source), "command": f"cc -I{root} -o a.o -c {source}"}]))
+            findings, anew = clang_tidy.check(root, root, self.cache)
+            self.assertEqual((anew, "Division by zero" in findings), (is_checked_anew, has_finding))
+
     def test_each_kind_of_change_is_checked_anew(self):
         with tempfile.TemporaryDirectory(prefix="op-conductor-test-") as directory:
             root = pathlib.Path(directory)
@@ -31,7 +47,7 @@ class ClangTidyTest(unittest.TestCase):
                 source.write_text(SOURCE.format(parts), encoding="utf-8")
                 unit = {"directory": directory, "file": str(source), "command": f"cc {flags} -o a.o -c {source}"}
                 (root / "compile_commands.json").write_text(json.dumps([unit]), encoding="utf-8")
-                return clang_tidy.check(root, root)
+                return clang_tidy.check(root, root, self.cache)
 
             self.assertEqual(check(), ("", 1))
             for change in 2 * [{"parts": "0"}, {"header": "0"}, {"flags": "-DPARTS=0"}]:  # a finding is not remembered
@@ -50,15 +66,15 @@ class ClangTidyTest(unittest.TestCase):
         write(new, '#include "tests/unit/old.h"\n')
         write(root / "compile_commands.json", json.dumps(
             [{"directory": str(root), "file": str(c), "command": f"cc -I{root} -o a.o -c {c}"} for c in (old, new)]))
-        self.assertEqual(clang_tidy.check(root, root), ("", 1))
+        self.assertEqual(clang_tidy.check(root, root, self.cache), ("", 1))
         for path in (new, root / "tests/fuzz/not_in_this_build.c", root / "tests/unit/not_included.h"):
             write(path, macro)
-            self.assertIn(f"{path}:1:", clang_tidy.check(root, root)[0])
+            self.assertIn(f"{path}:1:", clang_tidy.check(root, root, self.cache)[0])
         write(root / "shared/a.h", macro)
         write(new, '#include "shared/a.h"\n')
-        self.assertIn("shared/a.h:1:", clang_tidy.check(root, root)[0])
+        self.assertIn("shared/a.h:1:", clang_tidy.check(root, root, self.cache)[0])
         old.unlink()
-        self.assertIn("old.c is gone", clang_tidy.check(root, root)[0])
+        self.assertIn("old.c is gone", clang_tidy.check(root, root, self.cache)[0])
 
 
 if __name__ == "__main__":
