@@ -191,6 +191,18 @@ def check_layers(errors):
             earlier.add(name)
 
 
+def check_map(errors):
+    """The map in the architecture page has a section for each top folder. It leaves out the plumbing of shared/."""
+    page = (ROOT / "docs/internals/architecture.md").read_text()
+    for top, rows in re.findall(r"\*\*`(\w+)/`\*\* \|\n((?:\| [^*].*\n)+)", page):
+        mapped = set(re.findall(r"`([\w/]+)/`", rows))
+        errors += [f"architecture.md maps {top}/{name}/, which does not exist" for name in mapped
+                   if not (ROOT / top / name).is_dir()]
+        wanted = set(MAY_INCLUDE.get(top, ())) - {"wiring", "conductor"} if top != "shared" else set()
+        errors += [f"the map in architecture.md lacks {top}/{name}/" for name in sorted(wanted - mapped)
+                   if not name.startswith("conductorctl/")]
+
+
 def check_layer(rel, included, errors):
     top, _, folder = rel.rpartition("/")[0].partition("/")
     included_top, _, included_folder = included.rpartition("/")[0].partition("/")
@@ -250,6 +262,7 @@ def main():
     check_links(bin_dir, errors)
     check_supervisor_symbols(bin_dir, errors)
     check_layers(errors)
+    check_map(errors)
     check_includes(errors)
     check_decisions(errors)
     check_lengths(errors)
