@@ -52,7 +52,7 @@ class Host:
 
     def boot(self):
         if self.has_own_op_node and self.node.op_node is None:
-            self.node.start_op_node(*self.unit)
+            self.node.start_op_node(*self.unit, *self.s.node_sim.get(self.node.index, ()))
         if self.is_installed:
             self.start_conductor()
 
@@ -62,8 +62,10 @@ class Host:
         self.boot()
 
     def find_peers(self):
-        self.s.node_sim.pop(self.node.index, None)
-        with contextlib.suppress(OSError):
+        """A conductor answers before its op-node has started, which would then miss the switch."""
+        was_cut_off = self.s.node_sim.pop(self.node.index, None)
+        if was_cut_off and (self.has_own_op_node or self.node.running()):
+            cl.wait_for(lambda: self.head() >= 0, 30, f"the op-node of {self.name}")
             self.s.join_gossip(self.node)
 
     def head(self):

@@ -141,6 +141,10 @@ class PermanentLoss(Procedure):
         keeps_old = any(host.name in builders for host in old)
         leaving = [host for host in self.hosts if host.is_installed and host not in old] if keeps_old else old
         RETURN.run(2, [host for host in leaving if host.storage.exists()], "mv")
+        if keeps_old:  # Without gossip, its leader would hand over to the first new member, in the middle of add-voter.
+            for host in returned:
+                host.find_peers()
+            self.s.wait_moving(3)
         RETURN.run(3, leaving, "start")
         self.add(leaving, returned[0] if keeps_old else self.main, RETURN, 4)
         self.others += returned
