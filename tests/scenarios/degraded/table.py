@@ -11,7 +11,7 @@ from degraded.states import STATES
 # The judge waits for the failover to try every node, so the progress deadline must be the product's. The longer
 # election timeout keeps a busy machine from adding faults of its own. The simulated op-nodes get missing blocks neither
 # from L1 nor from their peers, so a block that the conductors drop is lost.
-pytestmark = pytest.mark.production_timing
+pytestmark = [pytest.mark.production_timing, pytest.mark.table]
 OPTIONS = {"form": False, "block_time_ms": 500, "flags": ["--raft.heartbeat-timeout=1s"],
            "sim": ["--sim=safe_after_blocks=4000", "--sim=no_sync=1"]}
 

@@ -5,7 +5,7 @@ import scene
 from procedures import accidents, judge, quorum_lost, quorum_returns, repeats, single_sequencer
 
 # The progress deadline must be the product's. The longer election timeout keeps a busy machine from adding accidents.
-pytestmark = [pytest.mark.production_timing, pytest.mark.timeout(420)]
+pytestmark = [pytest.mark.production_timing, pytest.mark.table, pytest.mark.timeout(420)]
 OPTIONS = {"form": False, "block_time_ms": 1000, "flags": ["--raft.heartbeat-timeout=1s"]}
 
 PROCEDURES = {"switch": single_sequencer.Switch, "way_back": single_sequencer.WayBack,
