@@ -23,7 +23,7 @@ RUN /src/packaging/package ${ALL:+--all} --arch=${ARCH} /out && dpkg-query --sho
 RUN /src/packaging/container/make-root /out/*.deb /busybox-commands /image
 
 # As in the Go op-conductor's image, the arguments are a command, the working directory is /, and no variable changes a
-# default. entry-point and first-defaults serve those who count on the first image of this project instead.
+# default.
 FROM scratch AS runtime
 COPY --from=build /image /
 # The admin socket is in the runtime directory. If that is read-only, op-conductor logs a warning and conductorctl uses
@@ -35,7 +35,7 @@ VOLUME /var/lib/op-conductor
 # A number, so that Kubernetes can check runAsNonRoot. The Go op-conductor's image runs as root: to keep a volume that
 # belongs to root, set fsGroup, or run as user 0.
 USER 10547
-EXPOSE 8547 50050 7300
+EXPOSE 8545 50050 7300
 ENTRYPOINT ["/usr/local/bin/entry-point"]
 CMD ["op-conductor"]
 

@@ -1,5 +1,6 @@
 """Starts the image in the ways in which manifests and compose files start the Go op-conductor's image."""
 import json
+import subprocess
 
 from containers import STATE_DIR, Container
 from local import cl
@@ -48,6 +49,22 @@ def check_case(engine, arguments, storage):
         engine.run("rm", "--force", "--volumes", NAME, check=False)
 
 
+def check_old_forms(engine):
+    """These had other defaults up to 0.6.0. They must end before they touch the volume, and say why."""
+    volume = f"--volume={NAME}:{STATE_DIR}"
+    run = ["run", "--rm", "--network", "none", *engine.limits, volume]
+    try:
+        for arguments, words in (([IMAGE, *FLAGS], "put op-conductor before the flags"),
+                                 ([*VARIABLES, IMAGE, "--", "sleep", "60"], "OP_CONDUCTOR_RPC_PORT=8547"),
+                                 (["--entrypoint=/usr/bin/op-conductor", IMAGE, *FLAGS], "no such file"),
+                                 ([IMAGE, "/usr/bin/conductorctl", "status"], "not found")):
+            said = engine.run(*run, *arguments, check=False, stderr=subprocess.STDOUT)
+            assert words.lower() in said.lower(), f"{arguments[:2]} does not say '{words}', but: {said}"
+        assert engine.run(*run, IMAGE, "ls", "-A", STATE_DIR) == "", "a refused start has written to the volume"
+    finally:
+        engine.run("volume", "rm", "--force", NAME, check=False)
+
+
 def check(engine):
     print("== the image in place of the Go op-conductor's", flush=True)
     user = engine.run("image", "inspect", "-f", "{{.Config.User}}", IMAGE).strip()
@@ -55,3 +72,5 @@ def check(engine):
     for what, arguments, storage in CASES:
         print(f"   {what}", flush=True)
         check_case(engine, arguments, storage)
+    print("   flags without a command, and programs in /usr/bin", flush=True)
+    check_old_forms(engine)
