@@ -195,14 +195,6 @@ spec:
                   echo "The Kubernetes API's CA is missing. Set rollout.apiCaConfigMap to a ConfigMap that has it as ca.crt."
                   exit 1
               fi
-              if ! conductorctl help rollout guard 2> /dev/null | grep -q STATEFULSET; then
-                  echo "This image has no rollout guard. Set rollout.image to op-conductor 0.4.0 or later."
-                  exit 1
-              fi
-              if ! conductorctl help rollout guard | grep -q OnDelete; then
-                  echo "This image's guard needs rollout.patchStatus: true. Or set rollout.image to op-conductor 0.4.0 or later."
-                  exit 1
-              fi
               exec conductorctl rollout guard op-conductor
           # The guard is unready while a held update could look complete, so that helm --wait, Flux and Argo CD keep waiting.
           readinessProbe:

@@ -45,7 +45,7 @@ def simulator(image):
 class Release:
     def __init__(self, image, logs, previous_image=None, programs=None):
         self.chart = CHART
-        self.chart_options = [r"--set=options.rpc\.addr=0.0.0.0"]  # not for earlier charts
+        self.chart_options = [r"--set=options.rpc\.addr=0.0.0.0"]
         self.previous_image = previous_image
         self.programs = programs and programs.resolve()  # the real clients
         self.namespace = f"op-conductor-test-{secrets.token_hex(3)}"
@@ -93,7 +93,7 @@ class Release:
 
     def helm(self, *arguments):
         return self.follow(lambda: run("helm", "--namespace", self.namespace, *arguments, NAME, self.chart, "--values=-",
-                                       *(self.chart_options if self.chart == CHART else []), stdin=json.dumps(self.values)))
+                                       *self.chart_options, stdin=json.dumps(self.values)))
 
     def follow(self, action):
         """Runs action(), and meanwhile reads the logs of new pods, which may be gone when it returns."""

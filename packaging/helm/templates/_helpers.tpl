@@ -208,7 +208,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* Not a flag: a process list shows those, and an image of an earlier release would refuse it. */}}
+{{/* Not a flag, because a process list shows those. */}}
 {{- define "op-conductor.l1Env" }}
 {{- $url := "" }}
 {{- with .Values.opNode.container }}

@@ -37,6 +37,9 @@ It sees the existing Secrets and ConfigMaps. Files that appear only later, or on
         - sh
         - -ec
         - |
+          {{- if eq $index 0 }}
+          {{- include "op-conductor.refuseOldReleases" $ | nindent 10 }}
+          {{- end }}
           sh -c "$SYNC_FILES" > /dev/null
           echo "$RELOADABLE" > /etc/op-conductor/reloadable.env
           (
