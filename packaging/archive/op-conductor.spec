@@ -20,6 +20,8 @@ and makes sure that only the leader's op-node sequences.
 %install
 cp -a %{tree}/. %{buildroot}
 
+%pre -f %{tree}/usr/share/op-conductor/installer/preinst
+
 %post
 if [ "$1" -gt 1 ]; then earlier=yes; else earlier=; fi
 /usr/share/op-conductor/installer/postinst configure "$earlier"

@@ -255,7 +255,7 @@ def check_contradictions(host: Host, common: Host, own: Host) -> None:
     for name, flag in ANSWERS.items():
         for value, setting in ((common.values.get(name), common.setting(flag)),
                                (own.values.get(name), host.setting(flag))):
-            if value and setting not in (None, value):  # Not an error, because 0.2.0 accepts such a file.
+            if value and setting not in (None, value):  # Not an error, because 0.6.0 accepts such a file.
                 host.warnings.add(f"{name} contradicts SET={flag}, which takes precedence: remove one of them")
 
 
@@ -352,7 +352,7 @@ def find_mistake_in_address(address: str) -> str:
 
 
 def check_values(host: Host, path: pathlib.Path) -> None:
-    """Checks the values that deploy itself uses. Only warns of those that earlier releases accepted."""
+    """Checks the values that deploy itself uses. Only warns of those that 0.6.0 accepts."""
     address = host.values.get("ADDRESS", "")
     if not re.fullmatch(r"[\w.:\[\]][\w.:\[\]-]*", address):
         mistake = find_mistake(address) or ("has a scheme, a path or a user" if re.search("[/@]", address) else "")

@@ -53,7 +53,7 @@ def gather_for_plan(host: Host, hosts: list[Host], keys: pathlib.Path | None) ->
 
 def write_answers(host: Host, hosts: list[Host], reload_only: bool, has_keys: bool) -> str:
     answers = [*((name, value) for name, value in {**host.values, **host.filled}.items()
-                 if name in ANSWERS and (value or name != "BATCHER_COMMAND")),  # Earlier installers refuse that name.
+                 if name in ANSWERS and (value or name != "BATCHER_COMMAND")),  # 0.6.0 refuses that name.
                *(("SET", setting) for setting in host.settings)]
     if reload_only:
         answers = [(name, value) for name, value in answers

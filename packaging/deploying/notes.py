@@ -9,7 +9,7 @@ from deploying.ssh import RemoteFailure
 
 
 def note(job: Job, text: str) -> bool:
-    """Returns whether a member has recorded it. The others copy it from there. Earlier releases take no notes."""
+    """Returns whether a member has recorded it. The others copy it from there. 0.6.0 takes no notes."""
     for host in sorted(job.reached, key=lambda host: not host.leads):
         if host.status.has_answered:
             with contextlib.suppress(RemoteFailure):

@@ -57,7 +57,7 @@ def test_contradictions():
                                ("SET=raft.server.id=b", "", "contradicts [a]")):
         said = read(f"{common}\n[a]\nADDRESS=x\n{own}")
         assert words in said and "hidden" not in said, said
-    # These files work with 0.2.0.
+    # These files work with 0.6.0.
     [host] = read("SET=l1.rpc=hidden\n[a]\nADDRESS=x\nL1_RPC=none")
     [warning] = host.warnings
     assert "L1_RPC contradicts SET=l1.rpc" in warning and "hidden" not in warning

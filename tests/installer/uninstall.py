@@ -12,7 +12,7 @@ import pytest
 PARTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/installer"
 UNINSTALL = """
 parts=$0 installed_parts='' work='' etc=ETC env_file=FILE state_dir=STATE
-for part in answers questions programs service; do . "$parts/$part.sh"; done
+for part in answers questions programs uninstall service; do . "$parts/$part.sh"; done
 say() { echo "$*"; }
 die() { echo "$*"; exit 1; }
 configured() { case $1 in RAFT_SERVER_ID) echo a ;; NODE_COMMAND) echo op-node ;; esac; }

@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from deploying import canary
 from deploying.hosts import Host
-from deploying.job import SETTLE_S, USAGE_ERROR, Job
+from deploying.job import SETTLE_S, Job
 from deploying.output import last_line, say
 from deploying.ssh import RemoteFailure
 from deploying.syntax import Failure
@@ -44,10 +44,7 @@ def await_gossip(job: Job, host: Host) -> str:
     try:
         job.remote.wait_publishing(host, job.wait_s)
     except RemoteFailure as e:
-        if e.code != USAGE_ERROR:
-            return last_line(e.said) or "it does not answer"
-        say(f"{host.name}: is not tested, because its release cannot confirm gossip")
-        return ""
+        return last_line(e.said) or "it does not answer"
     say(f"{host.name}: has passed: another member has received its blocks by gossip")
     return ""
 

@@ -9,7 +9,7 @@ LOCK_DIR=/run/op-conductor-deploy-lock
 HOLDER=$LOCK_DIR/holder
 LOCK_S=120
 LOCKED_OUT=73
-# A change holds this file until it has finished, even if its run is gone. Release 0.5.0 does that, too.
+# A change holds this file until it has finished, even if its run is gone.
 CHANGING=/run/op-conductor-deploy.lock
 
 open_holder() { install -d -m 700 $LOCK_DIR && exec 7>> $HOLDER && flock 7; }
