@@ -14,9 +14,8 @@ ticket queue: the cluster has lost redundancy, has recovered by itself, or needs
 `OpConductorEmptyBlocks` is also only a warning, because outsiders can cause it. See also the
 [setup](../monitoring.md#alert-and-dashboard-setup) and the [metrics](metrics.md).
 
-A stall pages after 10 s without a leader, after 15 s without a sequencer, after 30 s without any conductor, and
-otherwise after 75 s without a block, plus the scrape and evaluation intervals. A leader that only Prometheus cannot
-reach raises no critical alert.
+A stall that raises no other alert pages after 75 s without a block, plus the scrape and evaluation intervals.
+A leader that only Prometheus cannot reach raises no critical alert.
 
 ## Findings
 
@@ -32,8 +31,8 @@ that reports it. The conductor also decides on the `response`:
 | `reminder` | A state that planned work causes, such as an even number of voters | `OpConductorFindingReminder` |
 | `none` | A symptom of another finding, or a fault that the leader can judge better | None |
 
-The rules for a stall, a halt, the quorum, spares, restarts and a conductor that is down need no finding, so they also
-work with releases that export none. Advice is not exported, nor is what `doctor` finds only with a URL or `--dir`.
+The rules for a stall, a halt, the quorum, spares, restarts and a conductor that is down need no finding.
+Advice is not exported, nor is what `doctor` finds only with a URL or `--dir`.
 
 ## Planned work
 
@@ -94,20 +93,20 @@ value `monitoring.runbookBaseUrl` sets both, and you need no rule.
 
 ## Rules
 
-An alert fires once its condition has held for the `for` duration, and its name links to its runbook. Names with a
-colon are recording rules, which the rule file explains. The annotation `runbook` is the runbook's path in the
-source tree, and `runbook_file` is its path on a conductor's host or in its container.
+An alert fires once its condition has held for the `for` duration. Its name links to its runbook, which describes that
+condition, and the [rule file](../../packaging/prometheus/op-conductor-alerts.yml) has the expression.
+The annotation `runbook` is the runbook's path in the source tree, and `runbook_file` is its path on
+a conductor's host or in its container.
 
-| Alert | Severity | `for` | Condition |
-|---|---|---|---|"""
+| Alert | Severity | `for` |
+|---|---|---|"""
 
 
 def table_row(rule: str) -> str:
     """`rule` is the text after "- alert: ". Each field must be on one line."""
     fields = dict(re.findall(r"^ +(?:labels: \{)?(\w+): (.+)$", rule, re.M))
     name, severity = rule.split()[0], fields["severity"].rstrip("}").split(",")[0]
-    condition = fields["expr"].replace("|", "\\|")
-    return f"| [{name}](../runbooks.md#{name.lower()}) | {severity} | {fields.get('for', '0s')} | `{condition}` |"
+    return f"| [{name}](../runbooks.md#{name.lower()}) | {severity} | {fields.get('for', '0s')} |"
 
 
 def generate(root: pathlib.Path) -> Files:

@@ -46,16 +46,8 @@ THE_FILE = """## The file
 
 The configuration file has the syntax of a systemd `EnvironmentFile`: one `NAME=VALUE` per line, with optional quotes and
 whitespace, and LF or CRLF line endings. If a variable appears twice, the last value applies.
-`op-conductor --check --config FILE` reports the first error, or exits with 0. It rejects the following, because systemd would
-ignore a line:
-
-* `export` before a name, or a byte order mark (BOM) at the beginning of the file.
-* A comment that ends with a backslash, directly above a variable.
-* Whitespace or CRLF after a line continuation backslash, outside quotes.
-* Any other line that is not `NAME=VALUE`.
-
-`--check` also rejects likely mistakes that only cause a warning at startup: a comment after a value or inside the op-node command, a
-backslash at the end of that command, and a URL with an invalid port. It does not check whether a port is free, whether the service's
+`op-conductor --check --config FILE` reports the first error, or exits with 0. It rejects every line that systemd would ignore, such as one with `export` or a byte order mark (BOM),
+and likely mistakes, such as a comment after a value. It does not check whether a port is free, whether the service's
 users can access a file, or whether the other members accept a certificate.
 
 The op-node command can span several lines:
@@ -67,17 +59,9 @@ The op-node command can span several lines:
 ## Values are literal
 
 No shell reads the file, and the conductor expands nothing in it or in a flag. `~/raft` lies in a directory called `~` below the working
-directory. The conductor uses such a value as it is, and warns at startup and in `--check`. `conductorctl reload`, `settings` and
-`doctor` print the same warnings on stderr. They do not affect an exit code. If a value is invalid, the error names the likely cause.
-
-| Warning | Examples |
-|---|---|
-| Text that a shell or a template should have replaced | `~/raft`, `$HOME`, `$(hostname)`, `%H`, `<api-key>`, `{{ .name }}` |
-| Stray characters | Quotes, surrounding whitespace, a final comma, a carriage return, a no-break space, a typographic dash |
-| A flag without its value | `--raft.server.id --paused` |
-| A number or an address that reads differently than it looks | `050050` (octal), `010.0.0.1`, `10.0.1` |
-| A name that sets nothing | `op_conductor_paused`, or `PAUSED` in the file |
-| A [certificate that is not read](security.md#use-cert-manager-or-your-own-ca) | An indented PEM block |
+directory. The conductor uses such a value as it is. At startup and in `--check`, it warns of a value that looks like a mistake, such as
+`$HOME`, `<api-key>`, stray quotes or `050050` (octal). `conductorctl reload`, `settings` and `doctor` print the same warnings on stderr.
+They do not affect an exit code.
 
 A managed op-node's command and variables are checked too, but not a hook or a script after `sh -c`, which a shell does read. If a
 password in a URL causes a warning, percent-encode it. The scheme of a URL may be in upper case.

@@ -210,7 +210,9 @@ def link(name: str) -> str:
     return f"[`{name}`](#{re.sub(r'[^a-z0-9_ -]', '', name.lower()).replace(' ', '-')})"
 
 
-def errors_table(errors: Iterable[list[Any]]) -> str:
+def errors_table(errors: list[list[Any]]) -> str:
+    if all(code_of(error) == -32000 for error in errors):
+        return table(("error", "cause"), ((f"`{error[0]}`", error[1]) for error in errors))
     return table(("code", "message", "cause"), ((code_of(error), f"`{error[0]}`", error[1]) for error in errors))
 
 
@@ -222,21 +224,26 @@ def method_section(method: Method, about: Json) -> Iterator[str]:
     facts += (f"`{name}` ({kind}{'' if required else ', optional'}): {meaning}."
               for name, kind, meaning, required in method.params(about))
     kind, meaning = result_of(about)
-    facts.append(f"Result: {type_text(kind)}{'; ' if meaning else ''}{meaning}.")
+    if kind != "null" or meaning:
+        facts.append(f"Result: {type_text(kind)}{'; ' if meaning else ''}{meaning}.")
     if "errors_as" in about:
         facts.append(f"Errors: those of {link(about['errors_as'])}{', and these' if 'errors' in about else ''}.")
     yield "\n".join(f"* {fact}" for fact in facts)
     if "errors" in about:
         yield errors_table(about["errors"])
     values, answer = about["example"]
-    yield f"```\n→ {method.name} {values}\n← {answer}\n```"
+    if kind.rstrip("?") in ("object", "any"):  # For other results, the types say all that an example would.
+        yield f"```\n→ {method.name} {values}\n← {answer}\n```"
 
 
 def route_section(name: str, route: Json) -> Iterator[str]:
     yield f"### {name}"
     yield f"{route['about']} Token: {route['token']}."
-    yield table(("status", "meaning"), route["answers"])
+    if len(route["answers"]) > 1:
+        yield table(("status", "meaning"), route["answers"])
     arguments, answer = route["example"]
+    if not arguments:
+        return
     user = "" if route["token"] == "none" else "any:TOKEN@"
     url = f"http://{user}HOST:{route.get('port', 8547)}{name.split()[1]}"
     command = " ".join(filter(None, ["curl", arguments, url]))
@@ -264,10 +271,11 @@ def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
               for key in source["groups"]}
     yield f"# RPC\n\n<!-- Written by packaging/generate. Change {DESCRIPTIONS} instead. -->"
     yield source["introduction"].strip()
-    yield table(("method", "token", "leader only", "what it does"),
-                ((link(name), methods[name].token, "yes" if methods[name].is_leader_only else "",
-                  summary_of(source["methods"][name])) for names in groups.values() for name in names))
-    yield "The HTTP [routes](#routes) and the result [types](#types) are described after the methods."
+    yield table(("topic", "methods"),
+                ((source["groups"][key][0], ", ".join(map(link, names))) for key, names in groups.items()))
+    yield ("A method without a stated result returns null, and an error without a stated code has -32000. "
+           "`rpc.discover` has an example for each. The HTTP [routes](#routes) and the result [types](#types) "
+           "are described after the methods.")
     yield "## Errors"
     yield "Any method can time out or return these errors. In messages and examples, … marks omitted text."
     yield errors_table([*source["errors"], source["leader_error"], source["proxy_error"]])
