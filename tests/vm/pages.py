@@ -11,7 +11,8 @@ import manual  # noqa: E402
 
 PAGES = ("install.md", "everyday.md", "access.md", "upgrading.md", "replicas.md")
 NOT_FOR_DEPLOY = {"install.md#install-one-host-at-a-time", "install.md#run-without-the-installer"}
-PLAYED_AS_SCENARIO = {"everyday.md#keep-a-preferred-leader"}  # by tests/scenarios/incidents.py
+PLAYED_AS_SCENARIO = {"everyday.md#keep-a-preferred-leader",  # by tests/scenarios/incidents.py and shutdown.py
+                      "everyday.md#shut-the-chain-down-for-days-and-start-it-again"}
 DOCTOR_WARNS = 5
 SSH_CONFIG = "User admin\nStrictHostKeyChecking no\nUserKnownHostsFile /dev/null\nLogLevel error\n"
 
