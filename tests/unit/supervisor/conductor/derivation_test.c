@@ -100,6 +100,16 @@ static void test_a_batch_that_is_soon_over_earns_no_time(void **state)
     expect_transfer_in(LATE_MS - 2000);
 }
 
+/* Each rejected commit leads to a status, so even a batch of milliseconds can show in two of them. */
+static void test_a_leader_whose_commit_has_failed_earns_no_time(void **state)
+{
+    (void)state;
+    derive(1, 100, 100);
+    f->consensus.commits_failed_total++;
+    derive(1, 100, 100);
+    expect_transfer_in(LATE_MS - 2000);
+}
+
 static void test_a_safe_head_that_only_trails_the_chain_earns_no_time(void **state)
 {
     (void)state;
@@ -157,6 +167,7 @@ int main(void)
         TB(test_a_leader_that_hangs_in_a_batch_gets_one_deadline),
         TB(test_a_batch_before_the_block_was_due_earns_no_time),
         TB(test_a_batch_that_is_soon_over_earns_no_time),
+        TB(test_a_leader_whose_commit_has_failed_earns_no_time),
         TB(test_a_safe_head_that_only_trails_the_chain_earns_no_time),
         TB(test_a_leader_yields_to_a_voter_that_has_long_finished),
         TB(test_a_faster_voter_that_cannot_lead_is_no_measure),
