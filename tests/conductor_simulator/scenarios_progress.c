@@ -9,6 +9,7 @@
 /* Longer than any other difference must last. */
 #define BRIEF_MS 8000
 #define TRANSFERS 4
+#define TURN_BLOCKS 6
 /* The failover delay of a node that has the same fault as leader for the second time. */
 #define REPEATED_MS UINT64_C(300000)
 
@@ -257,6 +258,13 @@ static void plan_transfer(struct world *w, struct host *leader, const struct hos
     }
 }
 
+/* A degraded leader does not transfer to a voter that has had its turn. That voter forgets its turn after five blocks
+ * in a row, and its report of that takes up to one more. */
+static uint64_t find_turn_memory_ms(const struct world *w)
+{
+    return (TURN_BLOCKS - earlier(w->truth.blocks_in_a_row, TURN_BLOCKS)) * w->block_time_ms;
+}
+
 /* Until the transfer target has committed two blocks. */
 static void watch_transfer(struct world *w, const struct host *leader, uint64_t delay_ms)
 {
@@ -286,7 +294,7 @@ void scenario_planned_transfers(struct world *w)
         run_ms(w, dice_below(&w->dice, w->block_time_ms));
         plan_transfer(w, leader, target);
         bool is_degraded = leader->builder.partial_until_ms == NEVER;
-        watch_transfer(w, leader, is_degraded ? delays_ms[leader->index] : 0);
+        watch_transfer(w, leader, is_degraded ? later(delays_ms[leader->index], find_turn_memory_ms(w)) : 0);
         if (is_degraded)
             delays_ms[leader->index] = REPEATED_MS;
         faults_end(w, false);
