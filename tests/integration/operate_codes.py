@@ -62,6 +62,34 @@ def test_halt_outcomes(bin_dir):
         server.shutdown()
 
 
+class NewLeader(http.server.BaseHTTPRequestHandler):
+    """Refuses a change, and gets its lease only after the status that follows the refusal."""
+
+    def do_POST(self):
+        method = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["method"]
+        if method == "conductor_addServerAsVoter":
+            answer = {"error": {"code": -32000, "message": "node is not the leader", "data": {"reason": "not_leader"}}}
+        else:
+            answer = {"result": {"node": "a", "leader": {"id": "a"}, "leader_ready": self.server.has_lease,
+                                 "servers": [{"id": "a"}]}}
+        self.server.has_lease = "error" not in answer
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(answer).encode())
+
+    def log_message(self, *args):
+        pass
+
+
+def test_a_moving_leadership_is_no_lost_quorum(bin_dir):
+    with http.server.HTTPServer(("127.0.0.1", 0), NewLeader) as server:
+        server.has_lease = True
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        done = ctl(bin_dir, f"127.0.0.1:{server.server_port}", "add-voter", "b", "127.0.0.1:1")
+        server.shutdown()
+    assert done.returncode == 1 and "a leads now: try again" in done.stderr, done
+
+
 class FixedStatus(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         self.rfile.read(int(self.headers["Content-Length"]))
