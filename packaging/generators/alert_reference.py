@@ -96,21 +96,21 @@ value `monitoring.runbookBaseUrl` sets both, and you need no rule.
 An alert fires once its condition has held for the `for` duration. Its name links to its runbook, which describes that
 condition, and the [rule file](../../packaging/prometheus/op-conductor-alerts.yml) has the expression.
 The annotation `runbook` is the runbook's path in the source tree, and `runbook_file` is its path on
-a conductor's host or in its container.
-
-| Alert | Severity | `for` |
-|---|---|---|"""
+a conductor's host or in its container."""
 
 
-def table_row(rule: str) -> str:
-    """`rule` is the text after "- alert: ". Each field must be on one line."""
+def read_rule(rule: str) -> tuple[str, str]:
+    """Returns the severity and the table row. `rule` is the text after "- alert: ". Each field must be on one line."""
     fields = dict(re.findall(r"^ +(?:labels: \{)?(\w+): (.+)$", rule, re.M))
     name, severity = rule.split()[0], fields["severity"].rstrip("}").split(",")[0]
-    return f"| [{name}](../runbooks.md#{name.lower()}) | {severity} | {fields.get('for', '0s')} |"
+    return severity, f"| [{name}](../runbooks.md#{name.lower()}) | {fields.get('for', '0s')} |"
 
 
 def generate(root: pathlib.Path) -> Files:
     rules = (root / RULES).read_text(encoding="utf-8")
-    rows = [table_row(rule.split("- record: ")[0]) for rule in rules.split("- alert: ")[1:]]
-    rows.sort(key=lambda row: "| critical |" not in row)
-    return {"docs/reference/alerts.md": "\n".join([INTRODUCTION, *rows])}
+    rows = [read_rule(rule.split("- record: ")[0]) for rule in rules.split("- alert: ")[1:]]
+    lines = [INTRODUCTION]
+    for severity in sorted({severity for severity, _ in rows}):
+        lines += [f"\n### Severity `{severity}`\n\n| Alert | `for` |\n|---|---|"]
+        lines += (row for own, row in rows if own == severity)
+    return {"docs/reference/alerts.md": "\n".join(lines)}

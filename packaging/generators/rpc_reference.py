@@ -108,6 +108,8 @@ def check(root: pathlib.Path, methods: dict[str, Method], source: Json) -> Itera
     types += (kind for fields in source["types"].values() for kind, _ in fields.values())
     known = {*PLAIN_TYPES, "any", *source["types"]}
     yield from (f"there is no type {kind}" for kind in types if kind.strip("[]?") not in known)
+    yield from (f"page_errors has {name}, which is no method" for name in source["page_errors"]["methods"]
+                if name not in methods)
     for name, fields in source["page_fields"].items():
         yield from (f"page_fields has {name}.{field}, which is not described"
                     for field in fields if field not in source["types"].get(name, {}))
@@ -216,7 +218,7 @@ def errors_table(errors: list[list[Any]]) -> str:
     return table(("code", "message", "cause"), ((code_of(error), f"`{error[0]}`", error[1]) for error in errors))
 
 
-def method_section(method: Method, about: Json) -> Iterator[str]:
+def method_section(method: Method, about: Json, shows_errors: bool) -> Iterator[str]:
     yield f"### {method.name}"
     yield about["about"]
     facts = [f"Token: `{method.token}`." + (" Leader only." if method.is_leader_only else "")
@@ -226,10 +228,10 @@ def method_section(method: Method, about: Json) -> Iterator[str]:
     kind, meaning = result_of(about)
     if kind != "null" or meaning:
         facts.append(f"Result: {type_text(kind)}{'; ' if meaning else ''}{meaning}.")
-    if "errors_as" in about:
+    if shows_errors and "errors_as" in about:
         facts.append(f"Errors: those of {link(about['errors_as'])}{', and these' if 'errors' in about else ''}.")
     yield "\n".join(f"* {fact}" for fact in facts)
-    if "errors" in about:
+    if shows_errors and "errors" in about:
         yield errors_table(about["errors"])
     values, answer = about["example"]
     if kind.rstrip("?") in ("object", "any"):  # For other results, the types say all that an example would.
@@ -274,17 +276,18 @@ def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
     yield table(("topic", "methods"),
                 ((source["groups"][key][0], ", ".join(map(link, names))) for key, names in groups.items()))
     yield ("A method without a stated result returns null, and an error without a stated code has -32000. "
-           "`rpc.discover` has an example for each. The HTTP [routes](#routes) and the result [types](#types) "
+           "`rpc.discover` has an example and the errors of each. The HTTP [routes](#routes) and the result [types](#types) "
            "are described after the methods.")
     yield "## Errors"
-    yield "Any method can time out or return these errors. In messages and examples, … marks omitted text."
+    yield ("Any method can time out or return these errors. A method lists further ones here only if a caller must "
+           "read their messages. In messages and examples, … marks omitted text.")
     yield errors_table([*source["errors"], source["leader_error"], source["proxy_error"]])
     yield "### Reason codes"
     yield source["reason_codes"].strip()
     for key, (title, text) in source["groups"].items():
         yield f"## {title}\n\n{text}".strip()
         for name in groups[key]:
-            yield from method_section(methods[name], source["methods"][name])
+            yield from method_section(methods[name], source["methods"][name], name in source["page_errors"]["methods"])
     yield "## Routes"
     for name, route in source["routes"].items():
         yield from route_section(name, route)

@@ -15,7 +15,7 @@ from report import for_each_row, load
 pytestmark = pytest.mark.sanitizers
 
 DOC = ROOT / "docs/reference/metrics.md"
-DOC_ROW = re.compile(r"\| `(\w+)` \| (\w+) \| ([\w, ]*) \| (upstream|Base|Go client|ours) \| (.+) \|")
+DOC_ROW = re.compile(r"\| `(\w+)` \| (\w+) \| ([\w, ]*) \| (.+) \|")
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
 

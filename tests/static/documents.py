@@ -6,7 +6,7 @@
 * every --dotted.flag and every name_with_underscores (a metric, a method) occurs somewhere in the project's other files;
 * every log line that an alert names is written by the program;
 * every page and heading that the code or an earlier release names exists;
-* the README and the two indexes lead to every page, and the README stays short;
+* the README and the two indexes lead to every page, and the README and the manual stay short;
 * docs/troubleshooting.md explains every reason for not being ready, and for waiting;
 * no page has a date: the manual describes the present.
 """
@@ -28,6 +28,7 @@ NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_err
             "conductor.rpc-timeout"}
 INDEXES = ("README.md", "docs/reference/README.md", "docs/internals/README.md")
 README_MAX_WORDS = 950
+MANUAL_MAX_WORDS = 88_000  # of README.md and docs/, as `wc -w` counts them
 NO_TROUBLE = {"ready", "witness", "nothing"}
 CODE = re.compile(r"^ *```.*?^ *```|`[^`]+`", re.M | re.S)
 FLAG_OR_NAME = re.compile(r"(?<=--)[a-z-]+(?:\.[\w-]+)+|\b[a-z][a-z0-9]*(?:_[a-z0-9]+)+\b")
@@ -137,6 +138,12 @@ def check_readme_length(readme):
         yield f"The README has {words} words, and the limit is {README_MAX_WORDS}. Cut a whole passage."
 
 
+def check_manual_length(pages):
+    words = sum(len(text.split()) for name, text in pages.items() if name != "CONTRIBUTING.md")
+    if words > MANUAL_MAX_WORDS:
+        yield f"The manual has {words} words, and the limit is {MANUAL_MAX_WORDS}. Cut whole passages."
+
+
 def check_manual(pages):
     listed = {posixpath.normpath(posixpath.join(posixpath.dirname(index), target))
               for index in INDEXES for target in LINK.findall(pages[index])}
@@ -177,6 +184,7 @@ def main():
     errors += (f"a release: {error}" for error in check_released_links(by_name))
     errors += check_manual(by_name)
     errors += check_readme_length(by_name["README.md"])
+    errors += check_manual_length(by_name)
     errors += check_known_forks(by_name["docs/upgrading.md"])
     for page, text in documents.items():
         found = list(check_links(page, text, documents))

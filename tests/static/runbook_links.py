@@ -8,6 +8,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MANUAL_DIR = "/usr/share/doc/op-conductor/"
 PARTS = ["Symptom", "Impact", "Check", "Fix", "Verify"]
+OPTIONAL_PARTS = ["Check", "Verify"]  # The top of the page says what applies without them.
 
 
 def read(path):
@@ -25,8 +26,9 @@ def check_runbooks():
     codes = find_all(r'^FINDING\(\w+, "(\w+)"', "rpcd/findings/findings.def")
     entries = dict(find_all(r"^### ([^\n]+)(.*?)(?=^#|\Z)", "docs/runbooks.md"))
     for title, entry in entries.items():
-        if re.findall(r"^- \*\*(\w+):\*\* \S", entry, re.M) != PARTS:
-            yield f"the runbook '{title}' needs these parts: {', '.join(PARTS)}"
+        parts = re.findall(r"^- \*\*(\w+):\*\* \S", entry, re.M)
+        if parts != [part for part in PARTS if part in parts or part not in OPTIONAL_PARTS]:
+            yield f"the runbook '{title}' needs its parts in this order: {', '.join(PARTS)}"
     for name in [*alerts, *codes]:
         own = [entry for entry in entries.values() if f'<a id="{name.lower()}">' in entry]
         if len(own) != 1 or f"`{name}`" not in own[0]:
