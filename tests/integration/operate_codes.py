@@ -71,7 +71,7 @@ class NewLeader(http.server.BaseHTTPRequestHandler):
             answer = {"error": {"code": -32000, "message": "node is not the leader", "data": {"reason": "not_leader"}}}
         else:
             answer = {"result": {"node": "a", "leader": {"id": "a"}, "leader_ready": self.server.has_lease,
-                                 "servers": [{"id": "a"}]}}
+                                 "halt": None, "servers": [{"id": "a"}]}}
         self.server.has_lease = "error" not in answer
         self.send_response(200)
         self.end_headers()
