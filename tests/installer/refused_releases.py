@@ -30,7 +30,8 @@ die() { echo "$*"; exit 1; }
 configured() { :; }
 has_seat() { false; }
 own_address() { echo r:50050; }
-leader_rpc() { echo "$1"; }
+time_left() { false; }
+give_up() { die "$@"; }
 ID=r join=http://a:8547 settings=$1
 join_cluster
 """
@@ -47,14 +48,14 @@ def pretend(version, is_running=True, peer="0.6.0", is_reachable=True, leader=No
     def status(own):
         servers = [{"id": "c", "reachable": True, "version": "v0.6.0+1", "record": {"version": "v0.1.0"}},
                    {"id": "b", "reachable": is_reachable, "version": f"v{peer}+1"}]
-        return json.dumps({"node": "a", "version": f"v{own}+1", "servers": servers, "client": {"version": "v0.1.0"}},
-                          indent="\t", separators=(",", ":\t"))
+        return json.dumps({"node": "a", "version": f"v{own}+1", "leader_ready": True, "servers": servers,
+                           "client": {"version": "v0.1.0"}}, indent="\t", separators=(",", ":\t"))
 
     write_program(pathlib.Path("/usr/bin/op-conductor"), f"#!/bin/sh\necho op-conductor version v{version}+1\n")
     write_program(pathlib.Path("/usr/bin/conductorctl"), f"""#!/bin/sh
 case $1:${{CONDUCTORCTL_RPC:-}} in
     call:) echo '{status(version)}' ;;
-    call:*) echo '{status(leader)}' ;;
+    call:*) {"echo a is too old >&2; exit 1" if leader in TOO_OLD else f"echo '{status(leader)}'"} ;;
     add-*) echo "$1" >> /run/added ;;
 esac
 """)
@@ -145,9 +146,10 @@ def test_the_installer_refuses_old_releases_before_any_change(tmp_path, monkeypa
 def test_a_node_joins_only_a_cluster_that_can_take_it(tmp_path, monkeypatch):
     enter_machine(tmp_path, monkeypatch)
     added = pathlib.Path("/run/added")
-    pretend("0.7.0", leader="0.5.0")
-    code, said = run("sh", "-euc", JOIN, PARTS, "")
-    assert code == 1 and "a runs v0.5.0" in said and not added.exists(), said
+    for leader, words in (("0.5.0", "a is too old"), ("0.6.0", "b runs v0.4.0")):
+        pretend("0.7.0", leader=leader, peer="0.4.0")
+        code, said = run("sh", "-euc", JOIN, PARTS, "")
+        assert code == 1 and words in said and not added.exists(), said
     pretend("0.7.0", leader="0.6.0")
     for settings in ("", "raft.replica=true"):
         assert run("sh", "-euc", JOIN, PARTS, settings)[0] == 0
