@@ -32,6 +32,7 @@ def expect_on_l1(s, node, blocks):
 
 
 @pytest.mark.nightly
+@pytest.mark.timeout(600)
 @scenario(**CHAIN)
 def a_shutdown_outlasts_the_sequencing_window(s):
     """No block is replaced that was built before the halt, or after the page lets users in again."""
