@@ -276,8 +276,8 @@ def page_parts(methods: dict[str, Method], source: Json) -> Iterator[str]:
     yield table(("topic", "methods"),
                 ((source["groups"][key][0], ", ".join(map(link, names))) for key, names in groups.items()))
     yield ("A method without a stated result returns null, and an error without a stated code has -32000. "
-           "`rpc.discover` has an example and the errors of each. The HTTP [routes](#routes) and the result [types](#types) "
-           "are described after the methods.")
+           "`rpc.discover` has an example and the errors of each method. "
+           "The HTTP [routes](#routes) and the result [types](#types) are described after the methods.")
     yield "## Errors"
     yield ("Any method can time out or return these errors. A method lists further ones here only if a caller must "
            "read their messages. In messages and examples, … marks omitted text.")
