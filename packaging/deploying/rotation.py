@@ -6,12 +6,10 @@ secret or CA is saved in the directory of the keys first. A second run therefore
 from __future__ import annotations
 
 import base64
-import ipaddress
 import pathlib
 import re
 import secrets
 import shutil
-import ssl
 import tempfile
 import time
 from typing import Callable, Dict
@@ -22,15 +20,11 @@ from deploying.hosts import Host
 from deploying.job import Job
 from deploying.output import say
 from deploying.ssh import RemoteFailure
-from deploying.syntax import MANUAL, Failure
+from deploying.syntax import MANUAL, Failure, read_text
 
 SECRET, CA, CERT, KEY = "RPC_JWT_SECRET", "CONSENSUS_TLS_CA", "CONSENSUS_TLS_CERT", "CONSENSUS_TLS_KEY"
 RPC_CERT, RPC_KEY = "RPC_TLS_CERT", "RPC_TLS_KEY"
 Files = Dict[str, str]  # contents, by the variable that names the file
-# In DER: the identifier of the extension subjectAltName, the optional flag `critical`, and the two headers of its list.
-ALTERNATIVE_NAMES = re.compile(rb"\x06\x03\x55\x1d\x11(?:\x01\x01\xff)?\x04(?:[\x00-\x7f]|\x81.|\x82..)"
-                               rb"\x30(?:[\x00-\x7f]|\x81.|\x82..)", re.S)
-DNS_NAME, IP_ADDRESS = b"\x82", b"\x87"
 
 
 def describe_absent(job: Job) -> list[str]:
@@ -58,7 +52,7 @@ def read_files(job: Job, hosts: list[Host], needed: str, *more: str) -> dict[Hos
     present = {}
     for host in hosts:
         said = job.remote.read(host, "print_key_files", needed, *more)
-        present[host] = {name: base64.b64decode(text).decode(errors="replace")
+        present[host] = {name: base64.b64decode(text).decode("utf-8-sig", errors="replace")
                          for name, text in re.findall(r"^([A-Z_]+)=(\S*)$", said, re.M)}
         if needed not in present[host]:
             raise Failure(f"{host.name} has no {'JWT secret' if needed == SECRET else 'certificate'}: "
@@ -87,7 +81,7 @@ def find_new_secret(keys: pathlib.Path, present: dict[Host, Files]) -> str:
 
     Only a host can confirm it. The keys may be a backup from an earlier rotation, whose secret has leaked since.
     """
-    saved = (keys / NEW_SECRET).read_text(encoding="ascii").strip() if (keys / NEW_SECRET).exists() else ""
+    saved = read_text(keys / NEW_SECRET).strip() if (keys / NEW_SECRET).exists() else ""
     return saved if any(saved in files[SECRET].split() for files in present.values()) else ""
 
 
@@ -133,37 +127,19 @@ def revoke_old_secret(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
 
 def issue(job: Job, name: str, authority: pathlib.Path, folder: str = "") -> tuple[str, str]:
     """Returns the certificate and its key. Without the CA's key, the operator's own CA must have issued them."""
-    stem = name.partition(",")[0]
     with tempfile.TemporaryDirectory() as scratch:
         place = authority
         if (authority / folder / "ca.key").exists():
             place = pathlib.Path(shutil.copytree(authority, pathlib.Path(scratch, "keys")))
             try:
-                job.release.pki("issue", name, place)
+                job.release.pki("renew-rpc" if folder == "rpc" else "issue", name, place)
             except Failure as e:
                 raise Failure(str(e).replace(str(place), str(authority))) from None
-        paths = [place / folder / f"{stem}.{kind}" for kind in ("crt", "key")]
+        paths = [place / folder / f"{name}.{kind}" for kind in ("crt", "key")]
         if not all(path.exists() for path in paths):
-            raise Failure(f"{authority / folder} has neither ca.key, nor {stem}.crt with {stem}.key: "
+            raise Failure(f"{authority / folder} has neither ca.key, nor {name}.crt with {name}.key: "
                           "point KEYS to the cluster's keys")
-        return paths[0].read_text(encoding="ascii"), paths[1].read_text(encoding="ascii")
-
-
-def read_names(certificate: str) -> list[str]:
-    """Returns the host names and addresses in the first certificate of a PEM file."""
-    der = ssl.PEM_cert_to_DER_cert(split_certificates(certificate)[0])
-    found = ALTERNATIVE_NAMES.search(der)
-    names, rest = [], der[found.end():] if found else b""
-    while rest[:1] in (DNS_NAME, IP_ADDRESS):
-        length, start = (rest[2], 3) if rest[1] == 0x81 else (rest[1], 2)
-        value = rest[start:start + length]
-        names.append(value.decode() if rest[:1] == DNS_NAME else str(ipaddress.ip_address(value)))
-        rest = rest[start + length:]
-    return names
-
-
-def split_certificates(text: str) -> list[str]:
-    return re.findall(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", text.replace("\r", ""), re.S)
+        return read_text(paths[0]), read_text(paths[1])
 
 
 def update_copies(folder: pathlib.Path, name: str, certificate: str, key: str) -> None:
@@ -183,8 +159,7 @@ def renew_certificates(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
         if not own.exists():
             say(f"warning: {host.name}: its RPC certificate is not renewed, because there is no {own}")
             continue
-        names = [name for name in read_names(own.read_text(encoding="ascii")) if name != host.name] or [host.name]
-        issued[host].update(zip((RPC_CERT, RPC_KEY), issue(job, ",".join([host.name, *names]), keys, "rpc")))
+        issued[host].update(zip((RPC_CERT, RPC_KEY), issue(job, host.name, keys, "rpc")))
     roll_out(job, present, "has its new certificate", lambda host, _: issued[host])
     for host, files in issued.items():
         update_copies(keys, host.name, files[CERT], files[KEY])
@@ -195,13 +170,13 @@ def renew_certificates(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
 def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
     present = read_files(job, hosts, CA)
     saved = keys / NEW_CA / "ca.crt"
-    new = saved.read_text(encoding="ascii") if saved.exists() else ""
+    new = read_text(saved) if saved.exists() else ""
     # As with the secret, only the hosts can confirm that the saved CA belongs to an unfinished rotation.
     if not new or not any(new in files[CA] and files[CA] != new for files in present.values()):
         keys.mkdir(0o700, parents=True, exist_ok=True)
         shutil.rmtree(keys / NEW_CA, ignore_errors=True)
         job.release.pki("init", keys / NEW_CA)
-        new = saved.read_text(encoding="ascii")
+        new = read_text(saved)
     issued = {host: dict(zip((CERT, KEY), issue(job, host.name, keys / NEW_CA))) for host in hosts}
 
     def trust_both(host: Host, files: Files) -> Files:
@@ -218,7 +193,7 @@ def rotate_ca(job: Job, hosts: list[Host], keys: pathlib.Path) -> None:
             path.with_suffix(".key").unlink(missing_ok=True)
             path.unlink()
     for name in ("ca.key", "ca.crt"):
-        write_private(keys / name, (keys / NEW_CA / name).read_text(encoding="ascii"))
+        write_private(keys / name, read_text(keys / NEW_CA / name))
     shutil.rmtree(keys / NEW_CA)
     say(f"the CA is replaced. Back up {keys} again")
 

@@ -52,17 +52,20 @@ def is_next_entry(held: str, line: str) -> bool:
     return re.match(OWN_ENTRY if takes_variables else rf"{OWN_ENTRY}|[A-Z][A-Z0-9_]*[ \t]*=", line) is not None
 
 
-def read_lines(path: pathlib.Path) -> list[tuple[str, str]]:
-    """Returns the location and text of each logical line. A backslash at the end continues a line."""
+def read_text(path: pathlib.Path) -> str:
     try:
-        text = path.read_text(encoding="utf-8-sig")
+        return path.read_text(encoding="utf-8-sig")
     except UnicodeError:
         raise Failure(f"{path} is not UTF-8: save it in that encoding") from None
     except OSError as e:
         mistake = find_mistake(str(path))
         raise Failure(f"cannot read {path}: {e.strerror}{mistake and '. The path ' + mistake}") from None
+
+
+def read_lines(path: pathlib.Path) -> list[tuple[str, str]]:
+    """Returns the location and text of each logical line. A backslash at the end continues a line."""
     lines, held, where = [], "", ""
-    for number, line in enumerate([*text.split("\n"), ""], 1):
+    for number, line in enumerate([*read_text(path).split("\n"), ""], 1):
         if line.lstrip().startswith("#" if re.match(HOOK, held) else ("#", ";")):
             continue
         if held and is_next_entry(held, line):

@@ -32,7 +32,7 @@ pki() { # pki init DIR, or pki issue NAME DIR
     if [ "$1" = init ]; then mkdir -p "$2" && touch "$2/ca.crt" "$2/ca.key"; else touch "$3/$2.crt" "$3/$2.key"; fi
 }
 new_secret() { od -An -v -tx1 -N32 /dev/urandom | tr -d ' \n' && echo; }
-is_same_secret() { [ "$(tr -d '[:space:]' < "$1")" = "$(tr -d '[:space:]' < "$2")" ]; }
+is_same_secret() { [ "$(tr -d '\357\273\277[:space:]' < "$1")" = "$(tr -d '\357\273\277[:space:]' < "$2")" ]; }
 use_certificate() { # use_certificate DIR
     for file in "$ID.crt" "$ID.key" ca.crt; do draft_file "tls/$file" "$1/$file"; done
     set_option CONSENSUS_TLS_CA "$etc/tls/ca.crt"

@@ -450,6 +450,12 @@ const struct command command_table[] = {
      .examples = "sudo conductorctl pki issue seq-2\n"
                  "sudo conductorctl pki issue seq-2,seq-2.example.net,10.0.0.2",
      .manual = "access.md#mtls-between-conductors"},
+    {"pki renew-rpc", "NAME [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_pki_renew_rpc,
+     .task = TASK_SETUP, .summary = "renew the RPC certificate of a member",
+     .description = "Replaces `DIR/rpc/NAME.crt` and its key, and keeps all subject alternative names. DIR defaults to "
+                    "`/etc/op-conductor/tls`.",
+     .risks = "The old certificate is not revoked.", .examples = "sudo conductorctl pki renew-rpc seq-2",
+     .manual = "access.md#mtls-between-conductors"},
     {"invite", "NAME [DIR]", 1, 2, COMMAND_LOCAL | COMMAND_ONE_FORMAT, METHOD_COUNT, ctl_invite, .task = TASK_SETUP,
      .summary = "print an invitation for a new machine",
      .description = "Prints this node's RPC address and the credentials that `op-conductor-install --join` needs to "

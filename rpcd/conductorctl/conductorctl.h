@@ -225,6 +225,7 @@ int ctl_bench_disk(const struct ctl_request *req);
 int ctl_token(const struct ctl_request *req);
 int ctl_pki_init(const struct ctl_request *req);
 int ctl_pki_issue(const struct ctl_request *req);
+int ctl_pki_renew_rpc(const struct ctl_request *req);
 int ctl_invite(const struct ctl_request *req);
 int ctl_rollout_guard(const struct ctl_request *req);
 int ctl_rollout_prepare(const struct ctl_request *req);

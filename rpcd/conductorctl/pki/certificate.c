@@ -29,6 +29,14 @@ static const struct extension member_extensions[] = {
     {NID_ext_key_usage, "serverAuth,clientAuth"},   {NID_subject_key_identifier, "hash"},
     {NID_authority_key_identifier, "keyid:always"}, {NID_undef, NULL},
 };
+static const struct extension server_extensions[] = {
+    {NID_basic_constraints, "critical,CA:FALSE"},
+    {NID_key_usage, "critical,digitalSignature"},
+    {NID_ext_key_usage, "serverAuth"},
+    {NID_subject_key_identifier, "hash"},
+    {NID_authority_key_identifier, "keyid:always"},
+    {NID_undef, NULL},
+};
 
 EVP_PKEY *certificate_make_key(void)
 {
@@ -81,14 +89,15 @@ static bool set_validity(X509 *cert, int days, const X509 *ca)
 }
 
 /* Creates and signs a certificate. `ca` is NULL for a self-signed CA certificate. If `days` is 0, the certificate
- * expires together with `ca`. */
-static X509 *make(const char *name, const struct extension *extensions, int days, EVP_PKEY *key, X509 *ca,
-                  EVP_PKEY *ca_key)
+ * expires together with `ca`. `copied` is a further extension, or NULL. */
+static X509 *make(const char *name, const struct extension *extensions, X509_EXTENSION *copied, int days, EVP_PKEY *key,
+                  X509 *ca, EVP_PKEY *ca_key)
 {
     X509 *cert = X509_new(), *issuer = ca != NULL ? ca : cert;
     if (cert != NULL && X509_set_version(cert, X509_VERSION_3) == 1 && set_serial(cert) &&
         set_names(cert, name, issuer) && X509_set_pubkey(cert, key) == 1 && set_validity(cert, days, ca) &&
-        add_extensions(cert, issuer, extensions) && X509_sign(cert, ca_key, EVP_sha256()) > 0)
+        add_extensions(cert, issuer, extensions) && (copied == NULL || X509_add_ext(cert, copied, -1) == 1) &&
+        X509_sign(cert, ca_key, EVP_sha256()) > 0)
         return cert;
     X509_free(cert);
     return NULL;
@@ -102,24 +111,15 @@ X509 *certificate_make_ca(const char *title, EVP_PKEY *key)
     /* The name includes the creation time, to distinguish the two CAs that a cluster trusts during a CA rotation. */
     (void)strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S", gmtime_r(&now, &tm));
     snprintf(name, sizeof name, "%s of %s", title, date);
-    return make(name, ca_extensions, VALID_DAYS, key, NULL, key);
+    return make(name, ca_extensions, NULL, VALID_DAYS, key, NULL, key);
 }
 
 X509 *certificate_issue(const char *name, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
 {
-    return make(name, member_extensions, 0, key, ca, ca_key);
+    return make(name, member_extensions, NULL, 0, key, ca, ca_key);
 }
 
-X509 *certificate_issue_for_hosts(const char *name, const char *hosts, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
+X509 *certificate_issue_for_hosts(const char *name, X509_EXTENSION *hosts, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key)
 {
-    const struct extension extensions[] = {
-        {NID_basic_constraints, "critical,CA:FALSE"},
-        {NID_key_usage, "critical,digitalSignature"},
-        {NID_ext_key_usage, "serverAuth"},
-        {NID_subject_alt_name, hosts},
-        {NID_subject_key_identifier, "hash"},
-        {NID_authority_key_identifier, "keyid:always"},
-        {NID_undef, NULL},
-    };
-    return make(name, extensions, WEB_VALID_DAYS, key, ca, ca_key);
+    return hosts != NULL ? make(name, server_extensions, hosts, WEB_VALID_DAYS, key, ca, ca_key) : NULL;
 }

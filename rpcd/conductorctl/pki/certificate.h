@@ -14,8 +14,8 @@ X509 *certificate_make_ca(const char *title, EVP_PKEY *key);
 /* Issues the certificate of the member `name`, for use as both TLS client and TLS server. It expires together with the
  * CA. */
 X509 *certificate_issue(const char *name, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key);
-/* Issues a TLS server certificate that a conductor presents to HTTP clients. `hosts` lists the subject alternative
- * names, as in "DNS:a.example,IP:10.0.0.1". */
-X509 *certificate_issue_for_hosts(const char *name, const char *hosts, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key);
+/* Issues a TLS server certificate that a conductor presents to HTTP clients. `hosts` is its extension
+ * subjectAltName. */
+X509 *certificate_issue_for_hosts(const char *name, X509_EXTENSION *hosts, EVP_PKEY *key, X509 *ca, EVP_PKEY *ca_key);
 
 #endif

@@ -1,4 +1,5 @@
-/* Implements `conductorctl pki issue NAME,HOST...`, which writes a certificate for the RPC port to DIR/rpc/.
+/* Implements `conductorctl pki issue NAME,HOST...` and `pki renew-rpc NAME`, which write a certificate for the RPC port
+ * to DIR/rpc/.
  *
  * RPC certificates are signed by a separate CA, which the consensus port does not trust. That port treats every DNS
  * name in a trusted certificate as a member's name. With a single CA, rpcd could therefore use the RPC key to pose as
@@ -10,6 +11,7 @@
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -78,21 +80,16 @@ static bool open_ca(const char *dir, const char *rpc_dir, struct pki_ca *ret)
     return pki_open_ca(rpc_dir, ret);
 }
 
-int pki_issue_rpc(const char *name_and_hosts, const char *dir)
+static int issue(const char *name, X509_EXTENSION *hosts, const char *dir)
 {
-    char name[CERTIFICATE_NAME_MAX + 2], rpc_dir[PATH_MAX], hosts[HOSTS_MAX * (HOST_NAME_MAX_BYTES + sizeof ",DNS:")];
-    const int name_len = (int)strcspn(name_and_hosts, ",");
+    char rpc_dir[PATH_MAX];
     struct pki_files files;
     struct pki_ca ca = {NULL, NULL};
     struct tm end;
     bool is_written = false;
     EVP_PKEY *key = NULL;
     X509 *cert = NULL;
-    /* Truncation is harmless here, because pki_check_name rejects a name that fills the buffer. */
-    snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts);
     snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir); /* If this path is truncated, pki_build_paths rejects it. */
-    if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, hosts, sizeof hosts))
-        return CTL_USAGE;
     if (!pki_build_paths(rpc_dir, name, &files) || !open_ca(dir, rpc_dir, &ca))
         goto out;
     key = certificate_make_key();
@@ -111,4 +108,37 @@ out:
     EVP_PKEY_free(key);
     pki_close_ca(&ca);
     return is_written ? CTL_OK : CTL_REFUSED;
+}
+
+int pki_issue_rpc(const char *name_and_hosts, const char *dir)
+{
+    char name[CERTIFICATE_NAME_MAX + 2], list[HOSTS_MAX * (HOST_NAME_MAX_BYTES + sizeof ",DNS:")];
+    const int name_len = (int)strcspn(name_and_hosts, ",");
+    /* Truncation is harmless here, because pki_check_name rejects a name that fills the buffer. */
+    snprintf(name, sizeof name, "%.*s", name_len, name_and_hosts);
+    if (!pki_check_name(name) || !list_hosts(name_and_hosts + name_len, list, sizeof list))
+        return CTL_USAGE;
+    X509_EXTENSION *hosts = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, list);
+    const int code = issue(name, hosts, dir);
+    X509_EXTENSION_free(hosts);
+    return code;
+}
+
+int ctl_pki_renew_rpc(const struct ctl_request *req)
+{
+    const char *name = req->words[0], *dir = req->word_count > 1 ? req->words[1] : PKI_DIR;
+    char rpc_dir[PATH_MAX], name_twice[2 * (CERTIFICATE_NAME_MAX + 1)];
+    struct pki_files files;
+    if (!pki_check_name(name))
+        return CTL_USAGE;
+    snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir);
+    X509 *old = pki_build_paths(rpc_dir, name, &files) ? pem_read_certificate(files.cert, NULL) : NULL;
+    if (old == NULL)
+        return CTL_REFUSED;
+    X509_EXTENSION *hosts = X509_get_ext(old, X509_get_ext_by_NID(old, NID_subject_alt_name, -1));
+    /* Go's clients reject a certificate without alternative names, so such a one gets the member's name. */
+    snprintf(name_twice, sizeof name_twice, "%s,%s", name, name);
+    const int code = hosts != NULL ? issue(name, hosts, dir) : pki_issue_rpc(name_twice, dir);
+    X509_free(old);
+    return code;
 }

@@ -103,12 +103,13 @@ X509 *pem_read_certificate(const char *path, EVP_PKEY *key)
     if (file == NULL)
         return NULL;
     X509 *cert = PEM_read_X509(file, NULL, NULL, NULL);
-    while (cert != NULL && X509_check_private_key(cert, key) != 1) {
+    while (cert != NULL && key != NULL && X509_check_private_key(cert, key) != 1) {
         X509_free(cert);
         cert = PEM_read_X509(file, NULL, NULL, NULL);
     }
     if (cert == NULL)
-        fprintf(stderr, "conductorctl: %s holds no certificate of the key beside it\n", path);
+        fprintf(stderr, "conductorctl: %s holds no certificate %s\n", path,
+                key != NULL ? "of the key beside it" : "in PEM format");
     (void)fclose(file);
     return cert;
 }

@@ -14,8 +14,8 @@ bool pem_write_certificate(const char *path, X509 *cert);
 
 /* Both read functions return NULL on failure. The caller frees the result. */
 EVP_PKEY *pem_read_key(const char *path);
-/* Returns the first certificate in the file that matches `key`. During a CA rotation, one file holds the certificates
- * of several CAs. */
+/* Returns the first certificate in the file that matches `key`, or any if that is NULL. During a CA rotation, one file
+ * holds the certificates of several CAs. */
 X509 *pem_read_certificate(const char *path, EVP_PKEY *key);
 
 #endif

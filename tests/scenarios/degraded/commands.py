@@ -116,7 +116,7 @@ UNCHECKED = {
 }
 CHANGE_NO_CLUSTER = {"status", "leader", "active", "members", "events", "history", "timeline", "report", "settings",
                      "payload", "flashblocks", "doctor", "bench-disk", "node logs", "discarded", "backup", "token",
-                     "pki init", "pki issue", "invite", "help", "batcher", "note-deploy"}
+                     "pki init", "pki issue", "pki renew-rpc", "invite", "help", "batcher", "note-deploy"}
 # These act only on op-batcher, which the table's clusters lack. operate_batcher.py runs them.
 NEED_BATCHER = {"batcher move", "batcher restart", "batcher start", "batcher flush"}
 NEED_KUBERNETES = {"rollout guard", "rollout prepare"}  # tests/kubernetes plays these in degraded clusters.

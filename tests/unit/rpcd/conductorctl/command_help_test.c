@@ -227,7 +227,7 @@ static void errors_suggest_a_command_or_its_help(void **state)
         {"resme -h", "did you mean resume?"},
         {"doctorr", "did you mean doctor?"},
         {"help logs", "did you mean node logs?"},
-        {"help pki renew", "unknown command 'pki renew': did you mean pki init, pki issue?"},
+        {"help pki make", "unknown command 'pki make': did you mean pki init, pki issue, pki renew-rpc?"},
         {"help xyz", "unknown command 'xyz' (see conductorctl --help)"},
         {"'node stop'", "did you mean node stop?"},
         {"drain", "usage: conductorctl drain NAME (see conductorctl drain --help)"},
