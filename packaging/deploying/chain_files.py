@@ -77,7 +77,7 @@ def make_object(pairs: list[tuple[str, Any]]) -> Object:
 
 
 def decode(contents: Contents) -> Any:
-    if contents.head.startswith((codecs.BOM_UTF8, codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+    if contents.head.startswith(codecs.BOM_UTF8):
         raise ValueError("it begins with a byte order mark (BOM): save it as UTF-8 without one")
     data = leave_out_accounts(contents) if contents.tail else contents.head
     return json.loads(data.decode(), object_pairs_hook=make_object)
@@ -162,7 +162,7 @@ def guess_kind(members: Object) -> str:
 
 
 def seems_to_be_json(name: str, contents: Contents) -> bool:
-    text = (contents.head + contents.tail).replace(b"\0", b"")  # It may be UTF-16.
+    text = contents.head + contents.tail
     return name.lower().endswith(".json") or re.search(rb'(?i)"(l2_?)?chain_?id"\s*:', text) is not None
 
 

@@ -56,7 +56,6 @@ logical_lines() {
             print first, line
         }
         NR == 1 { sub(/^\357\273\277/, "") }
-        NR == 1 && /^(\377\376|\376\377)/ { first = 1; refuse("is UTF-16: save the file as UTF-8") }
         /\r[^\r]/ && !has_warned++ {
             print "install: warning: in line " NR " of " ENVIRON["TITLE"] ", a carriage return (CR) alone does not end " \
                 "the line: save the file with LF or CRLF line ends" | "cat >&2"
@@ -164,7 +163,7 @@ read_answers() {
                 eval "[ -n \"\$$name\" ] || $name=\$value" ;;
             export\ *) die "line $number of the answers begins with \"export\": remove this word" ;;
             ''|*[!A-Z_]*) refuse_value "$name" \
-                "line $number of the answers is not NAME=VALUE with an upper-case NAME, or the line before it lacks a backslash" ;;
+                "line $number of the answers is not NAME=VALUE in UTF-8 with an upper-case NAME, or the line before it lacks a backslash" ;;
             *) die "unknown name '$name' in line $number of the answers (see --help)" ;;
         esac
     done < "$work/answers"

@@ -173,8 +173,6 @@ static void check_line_start(struct reader *r)
 {
     if (is_at_text(r, "\xef\xbb\xbf"))
         report_problem(r->file, r->line, "it begins with a byte order mark (BOM): save the file as UTF-8 without one");
-    else if (is_at_text(r, "\xff\xfe") || is_at_text(r, "\xfe\xff"))
-        report_problem(r->file, r->line, "it begins with the byte order mark (BOM) of UTF-16: save the file as UTF-8");
     else if (sets_a_variable(*r))
         return;
     else if (is_at_text(r, "export ") || is_at_text(r, "export\t"))
@@ -228,8 +226,10 @@ int env_file_parse(const char *text, size_t len, struct env_file *ret)
         else
             rc = read_entry(&r);
     }
-    if (r.end != text + len)
-        report_problem(ret, r.line, "it has a zero byte");
+    if (r.end != text + len) {
+        ret->bad_line = 0; /* Reading ended in mid-line, which may have caused another problem. */
+        report_problem(ret, r.line, "it has a zero byte: save the file as UTF-8 text");
+    }
     if (rc < 0)
         env_file_free(ret);
     return rc;

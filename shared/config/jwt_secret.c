@@ -15,6 +15,7 @@
 
 /* This limit is enough for two secrets and plenty of white space. */
 #define FILE_MAX_BYTES 512
+#define UTF8_BOM "\xef\xbb\xbf"
 #define SECRET_DIGITS ((size_t)2 * JWT_SECRET_BYTES)
 
 /* Parses up to `max` secrets, and returns their number or OC_ESYNTAX. No separator is required between two secrets.
@@ -39,15 +40,13 @@ static int parse(const char *text, size_t len, uint8_t (*ret)[JWT_SECRET_BYTES],
 
 static const char *choose_advice(const char *text, size_t len, bool is_own)
 {
-    if (len >= 2 && (memcmp(text, "\xef\xbb", 2) == 0 || memcmp(text, "\xff\xfe", 2) == 0))
-        return "save it as ASCII, without a byte order mark (BOM)";
     if (memchr(text, '#', len) != NULL)
         return "remove the comment";
     for (size_t i = 0; i < len; i++) {
         if (text[i] == '"' || text[i] == '\'')
             return "remove the quotes";
-        if (!isascii((unsigned char)text[i]))
-            return "remove the characters that are not ASCII, which may be invisible";
+        if (!isprint((unsigned char)text[i]) && !isspace((unsigned char)text[i]))
+            return "save it as UTF-8, and remove the characters that are not ASCII, which may be invisible";
     }
     return is_own ? "make it with: openssl rand -hex 32" : "use the execution client's JWT secret file";
 }
@@ -64,6 +63,8 @@ static int read_secrets(const char *path, uint8_t (*ret)[JWT_SECRET_BYTES], int 
     char text[FILE_MAX_BYTES];
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* O_NONBLOCK avoids blocking if the path is a pipe. */
     ssize_t len = fd < 0 ? -1 : read(fd, text, sizeof text);
+    if (len >= (ssize_t)strlen(UTF8_BOM) && memcmp(text, UTF8_BOM, strlen(UTF8_BOM)) == 0)
+        memset(text, ' ', strlen(UTF8_BOM));
     int rc = len < 0 ? -errno : parse(text, (size_t)len, ret, max);
     const char *advice = len < 0 ? "" : choose_advice(text, (size_t)len, max > 1);
     fd_close(&fd);

@@ -145,7 +145,7 @@ def forms(scratch):
         assert '\nOP_CONDUCTOR_NODE_COMMAND="true --a   --b"\n' in FILE.read_text(), flags
     answers.write_text(f"NODE_COMMAND=true\n  --p2p.sequencer.key={KEY}\n")
     refused("line 2 of the answers", "--answers", answers)
-    for data, cause in ((b"RPC_PORT=8547\rL1_RPC=none\r", "carriage return"), ("ID=a".encode("utf-16"), "UTF-16"),
+    for data, cause in ((b"RPC_PORT=8547\rL1_RPC=none\r", "carriage return"), ("ID=a".encode("utf-16"), "UTF-8"),
                         ("NODE_RPC=\u201chttp://127.0.0.1\u201d".encode(), "typographic"),
                         (b"NODE_ENV_FILE=~/env", "not expanded")):
         answers.write_bytes(data)
@@ -260,9 +260,9 @@ def appended_secrets():
         return subprocess.run(["conductorctl", "token", "read"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, timeout=60).stdout
 
-    for text, words in ((KEY + " # old", "comment"), ("\ufeff" + KEY, "BOM"), (KEY + "1", "64 hex"), (3 * KEY, "two")):
+    for text, words in ((KEY + " # old", "comment"), (KEY + "1", "64 hex"), (3 * KEY, "two")):
         assert words in token(text), words
-    assert token(KEY) == token(KEY + "1" * 64) == token(f"{KEY}0x{'1' * 64}\n") != token("1" * 64)
+    assert token("\ufeff" + KEY) == token(KEY) == token(KEY + "1" * 64) == token(f"{KEY}0x{'1' * 64}\n") != token("1" * 64)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="this test needs root")

@@ -65,9 +65,6 @@ static void causes_are_named(void **state)
          "A=1",
          "BOM", 1},
         {"\xef\xbb\xbf# a comment", "BOM", 1},
-        {"\xff\xfe"
-         "A",
-         "UTF-16", 1},
         {"# a \\\nb \\\n  A = 1", "254", 2},
         {"A=op-node \\\r\n  --l1=x", "CRLF", 1},
         {"A=op-node \\\n --a \\ \t\n  --b", "blanks follow", 2},

@@ -56,7 +56,7 @@ static void the_advice_names_the_cause(void **state)
     static const char *const rows[][2] = {{"password", "openssl rand -hex 32"},
                                           {"\"0x" DIGITS "\"", "quotes"},
                                           {DIGITS "\xc2\xa0", "not ASCII"},
-                                          {"\xef\xbb\xbf" DIGITS, "BOM"}};
+                                          {"\xff\xfe" DIGITS, "UTF-8"}};
     uint8_t secrets[JWT_SECRETS_MAX][JWT_SECRET_BYTES];
     char error[512];
     (void)state;
