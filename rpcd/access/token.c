@@ -12,6 +12,7 @@
 #include <string.h>
 
 #define CLAIMS_MAX_BYTES 1024
+#define BASE64_MAX_CHARS 2048
 
 const struct token_kind token_kinds[TOKEN_KIND_COUNT] = {
     {"read", ACCESS_READ},
@@ -52,21 +53,19 @@ static char to_standard_alphabet(char c)
 
 int base64_decode(const char *text, size_t len, char *ret, size_t size)
 {
-    char block[5] = "";
-    size_t used = 0;
+    char padded[BASE64_MAX_CHARS + 1];
     while (len > 0 && text[len - 1] == '=')
         len--;
-    if (len % 4 == 1 || len / 4 * 3 + 4 > size)
+    if (len % 4 == 1 || len > BASE64_MAX_CHARS || len / 4 * 3 + 4 > size)
         return OC_ESYNTAX;
-    for (; len > 0; text += 4) {
-        size_t part = len < 4 ? len : 4;
-        for (size_t i = 0; i < 4; i++)
-            block[i] = i < part ? to_standard_alphabet(text[i]) : 'A';
-        if (strpbrk(block, " \t\r\n=") != NULL || EVP_DecodeBlock((uint8_t *)ret + used, (uint8_t *)block, 4) != 3)
-            return OC_ESYNTAX;
-        used += part - 1;
-        len -= part;
-    }
+    const size_t padded_len = (len + 3) / 4 * 4, used = len * 3 / 4;
+    for (size_t i = 0; i < padded_len; i++)
+        padded[i] = i < len ? to_standard_alphabet(text[i]) : 'A';
+    padded[padded_len] = '\0';
+    /* OpenSSL would skip white space at both ends, and take '=' anywhere for a zero. */
+    if (strcspn(padded, " \t\r\n=") != padded_len ||
+        EVP_DecodeBlock((uint8_t *)ret, (uint8_t *)padded, (int)padded_len) < (int)used)
+        return OC_ESYNTAX;
     ret[used] = '\0';
     return (int)used;
 }

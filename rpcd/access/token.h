@@ -45,7 +45,7 @@ bool jwt_is_signed_with(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt)
 const char *jwt_check(const uint8_t secret[JWT_SECRET_BYTES], const char *jwt, uint64_t now_s);
 
 /* Decodes standard or URL-safe base64, with or without padding, and appends a NUL. Returns the decoded length, or
- * OC_ESYNTAX if the text is malformed or the result does not fit. */
+ * OC_ESYNTAX if the text is malformed or has more than 2,048 characters, or if the result does not fit. */
 int base64_decode(const char *text, size_t len, char *ret, size_t size);
 
 #endif

@@ -130,10 +130,25 @@ static void base64_of_all_lengths(void **state)
 {
     static const struct {
         const char *text, *bytes;
-    } rows[] = {{"", ""},        {"YQ==", "a"},        {"YQ", "a"},     {"YWI=", "ab"},
-                {"YWJj", "abc"}, {"YWJjZA==", "abcd"}, {"Pz8_", "???"}, {"Pz8/", "???"},
-                {"fn5-", "~~~"}, {"Y", NULL},          {"YW J", NULL},  {"Y=Jj", NULL},
-                {"YWJj!", NULL}};
+    } rows[] = {{"", ""},
+                {"YQ==", "a"},
+                {"YQ", "a"},
+                {"YWI=", "ab"},
+                {"YWJj", "abc"},
+                {"YWJjZA==", "abcd"},
+                {"Pz8_", "???"},
+                {"Pz8/", "???"},
+                {"fn5-", "~~~"},
+                {"Y", NULL},
+                {"YW J", NULL},
+                {"Y=Jj", NULL},
+                {"YWJj!", NULL},
+                {"YW!j", NULL},
+                {"    YWJj", NULL},
+                {"YWJj\r\n\r\n", NULL},
+                {"YQ==YQ==", NULL},
+                {"YW\xc3\xa9", NULL},
+                {"YWJjZGVmZ2hpamtsbW4", "abcdefghijklmn"}};
     char text[16];
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
