@@ -5,9 +5,9 @@
 
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
-#include "shared/base/pem_text.h"
 #include "shared/base/system_authorities.h"
 #include "shared/base/url.h"
+#include "shared/pem/skipped_blocks.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -88,7 +88,7 @@ static int add_text(const char *text, size_t len)
     static const char first[] = "-----BEGIN CERTIFICATE-----", last[] = "-----END CERTIFICATE-----";
     const char *const end = text + len;
     int count = 0;
-    trusted.skipped = pem_text_find_mistake(text, len);
+    trusted.skipped = pem_find_skipped_block(text, len);
     for (;;) {
         const char *from = memmem(text, (size_t)(end - text), first, strlen(first));
         const char *to = from != NULL ? memmem(from, (size_t)(end - from), last, strlen(last)) : NULL;

@@ -4,9 +4,9 @@
 #include "supervisor/config/options_internal.h"
 
 #include "shared/base/fd.h"
-#include "shared/base/pem_text.h"
 #include "shared/base/typing_mistakes.h"
 #include "shared/base/url.h"
+#include "shared/pem/skipped_blocks.h"
 #include "supervisor/config/env.h"
 
 #include <fcntl.h>
@@ -230,7 +230,7 @@ static const char *find_mistake_in_pem_file(const char *path)
         const size_t size = (size_t)st.st_size;
         char *text = malloc(size + 1);
         if (text != NULL && fd_pread_all(fd, text, size, 0) == 0)
-            mistake = pem_text_find_mistake(text, size);
+            mistake = pem_find_skipped_block(text, size);
         if (text != NULL)
             explicit_bzero(text, size);
         free(text);

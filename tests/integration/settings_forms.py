@@ -55,10 +55,10 @@ def test_literal_values(bin_dir):
                 assert all(words in said for words in expected), said
             (keys / "ca.crt").write_text(ca + textwrap.indent(ca, "  "))
             c.write(RAFT_STORAGE_DIR=f"{c.dir}/$HOME")
-            assert "--consensus.tls.ca has an indented" in c.ctl("reload").stderr and "has an indented" in c.logged()
+            assert "--consensus.tls.ca has a PEM block" in c.ctl("reload").stderr and "is not read" in c.logged()
             assert "sets nothing" not in c.ctl("doctor").stderr
             (keys / "ca.crt").write_text(ca)
-            cl.wait_for(lambda: "indented" not in c.ctl("settings").stderr, 30, "the corrected file to be read")
+            cl.wait_for(lambda: "PEM block" not in c.ctl("settings").stderr, 30, "the corrected file to be read")
             for words, code, cause in ((("remove", "SEQ-1", "--yes"), 0, "one is called seq-1"),
                                        (("drain", "seq-9"), 1, "no member"),
                                        (("drain", "seq-1\r"), 2, "carriage return")):

@@ -1,6 +1,6 @@
 /* Values and PEM files as people type and paste them. */
-#include "shared/base/pem_text.h"
 #include "shared/base/typing_mistakes.h"
+#include "shared/pem/skipped_blocks.h"
 #include "tests/unit/testing.h"
 
 #include <stdio.h>
@@ -119,29 +119,29 @@ static void pem_blocks_that_openssl_skips(void **state)
         {BOM BLOCK BOM BLOCK, NULL},
         {"-----BEGIN CERTIFICATE----- \r\nMIIB\r\n-----END CERTIFICATE-----", NULL},
         {BLOCK "# -----BEGIN CERTIFICATE-----\n# MIIB\n# -----END CERTIFICATE-----\n", NULL},
-        {"-----BEGIN EC PARAMETERS-----\nBg\n-----END EC PARAMETERS-----\n" BLOCK, NULL},
-        {BLOCK "  " BLOCK, "indented"},
-        {"\t-----BEGIN EC PRIVATE KEY-----\n", "indented"},
-        {BLOCK "\n" BOM BLOCK, "five dashes"},
-        {BLOCK "> " BLOCK, "five dashes"},
-        {BLOCK "-----BEGIN CERTIFICATE\xe2\x80\x94\n", "five dashes"},
-        {BLOCK "-----BEGIN CERTIFICATE-----\\nMIIB\\n-----END CERTIFICATE-----\n", "line breaks"},
-        {BLOCK "-----BEGIN CERTIFICATE-----\rMIIB\r-----END CERTIFICATE-----\r", "line breaks"},
-        {BLOCK "MIIB\n-----END CERTIFICATE-----\n", "without a BEGIN"},
-        {BLOCK "-----BEGIN TRUSTED CERTIFICATE-----\n", "plain CERTIFICATE"},
-        {BLOCK "MIIB\n", "without a BEGIN"},
-        {"-----BEGIN CERTIFICATE-----\nMIIB\n" BLOCK, "without an END"},
+        {"-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n" BLOCK, NULL},
+        {BLOCK "  " BLOCK, "not read"},
+        {"\t-----BEGIN EC PRIVATE KEY-----\n", "not read"},
+        {BLOCK "\n" BOM BLOCK, "not read"},
+        {BLOCK "> " BLOCK, "not read"},
+        {BLOCK "-----BEGIN CERTIFICATE\xe2\x80\x94\n", "not read"},
+        {BLOCK "-----BEGIN CERTIFICATE-----\\nMIIB\\n-----END CERTIFICATE-----\n", "not read"},
+        {BLOCK "-----BEGIN CERTIFICATE-----\rMIIB\r-----END CERTIFICATE-----\r", "not read"},
+        {BLOCK "MIIB\n-----END CERTIFICATE-----\n", "not read"},
+        {BLOCK "-----BEGIN TRUSTED CERTIFICATE-----\nMIIB\n-----END TRUSTED CERTIFICATE-----\n", "not read"},
+        {"subject=O = WEEKEND TRUST\n" BLOCK, NULL},
+        {"-----BEGIN CERTIFICATE-----\nMIIB\n" BLOCK, "not read"},
         {BLOCK "-----BEGIN\xc2\xa0"
                "CERTIFICATE-----\n",
-         "plain ASCII"},
+         "not read"},
         {"-----BEGIN X509 CRL-----\nMIIB\n-----END X509 CRL-----\n" BLOCK, NULL},
-        {BLOCK "LS0tLS1CRUdJTiBDRVJU", "base64"},
+        {"-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----" BLOCK, "not read"},
     };
     static const char utf16[] = BLOCK "-\0-\0";
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
-        expect(rows[i][0], pem_text_find_mistake(rows[i][0], strlen(rows[i][0])), rows[i][1]);
-    expect(utf16, pem_text_find_mistake(utf16, sizeof utf16 - 1), "UTF-16");
+        expect(rows[i][0], pem_find_skipped_block(rows[i][0], strlen(rows[i][0])), rows[i][1]);
+    expect(utf16, pem_find_skipped_block(utf16, sizeof utf16 - 1), "zero byte");
 }
 
 int main(void)

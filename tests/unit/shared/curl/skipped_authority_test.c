@@ -20,7 +20,7 @@ static void an_indented_certificate_is_named(void **state)
     const char *problem = authorities_load();
     assert_int_equal(unlink(path), 0);
     assert_non_null(problem);
-    assert_non_null(strstr(problem, "from SSL_CERT_FILE has an indented PEM block"));
+    assert_non_null(strstr(problem, "from SSL_CERT_FILE has a PEM block that is not read"));
 }
 
 int main(void)
