@@ -4,6 +4,7 @@
 #include "consensus/offline/force_new_cluster.h"
 #include "consensus/wiring/check_settings.h"
 #include "consensus/wiring/node.h"
+#include "shared/base/manual_path.h"
 
 #include <malloc.h>
 #include <stdbool.h>
@@ -44,6 +45,7 @@ int main(int argc, char **argv)
 {
     /* Large payloads get their own mappings. On the heap they would cause fragmentation, and memory use would grow. */
     (void)mallopt(M_MMAP_THRESHOLD, 64 << 10);
+    manual_locate();
     if (argc == 2 && strcmp(argv[1], WORKER_CHECK_ARGUMENT) == 0)
         return check_settings_run();
     return argc > 1 ? run_offline(argc, argv) : node_run();

@@ -16,6 +16,7 @@
 #include "rpcd/wiring/dispatch_messages.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
+#include "shared/base/manual_path.h"
 #include "shared/curl/authorities.h"
 #include "shared/loop/loop_init.h"
 #include "shared/sandbox/sandbox.h"
@@ -124,6 +125,7 @@ int main(int argc, char **argv)
     if (code != 0)
         return code;
     return_large_blocks_at_once();
+    manual_locate();
     /* The credentials must be derived before the sandbox is entered, because OpenSSL may read its configuration
      * file. */
     credentials_init(&app.credentials, &app.config);

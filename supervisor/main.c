@@ -1,6 +1,7 @@
 /* The entry point of op-conductor: reads the options, sets up the log and runs the supervisor. */
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/redact.h"
 #include "shared/worker/memory_policy.h"
 #include "supervisor/check/check.h"
@@ -76,6 +77,7 @@ int main(int argc, char *argv[])
     static struct options opts;
     static struct options_report report;
     memory_forbid_dumps();
+    manual_locate();
     if (fd_fill_standard(O_RDWR) < 0)
         return EXIT_FAILURE;
     char **arguments = take_arguments(argc, argv);

@@ -3,7 +3,7 @@
 #include "consensus/disk/storage.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "shared/worker/worker.h"
 
 #include <errno.h>
@@ -47,13 +47,13 @@ static const char *find_advice(int rc)
 
 int storage_error_report(const char *dir, const char *what, int rc, const char *text)
 {
-    char reason[STORAGE_TEXT_SIZE + 512];
+    char unresolved[STORAGE_TEXT_SIZE + 512], reason[sizeof unresolved + MANUAL_DIR_SIZE];
     const char *message = what;
     if (rc == OC_ECORRUPT)
         message = "The raft storage is damaged";
     else if (rc == OC_EVERSION)
         message = "The raft storage is too new";
-    snprintf(reason, sizeof reason, "%s%s", *text ? text : err_text(rc), find_advice(rc));
-    LOG_CRIT(message, LOG_S("dir", dir), LOG_S("reason", reason));
+    snprintf(unresolved, sizeof unresolved, "%s%s", *text ? text : err_text(rc), find_advice(rc));
+    LOG_CRIT(message, LOG_S("dir", dir), LOG_S("reason", manual_resolve(unresolved, reason, sizeof reason)));
     return exit_code_of_storage(rc);
 }

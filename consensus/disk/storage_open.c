@@ -6,7 +6,7 @@
 #include "shared/base/err.h"
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "shared/config/worker_config.h"
 
 #include <dirent.h>
@@ -154,8 +154,8 @@ static int open_identity(struct storage *s, const char *name, bool has_data, con
             return storage_report(s, OC_ECONFLICT,
                                   "%s is the storage of the Go op-conductor (" GO_LOG_FILE
                                   "), whose cluster needs these files for its quorum. "
-                                  "To run beside it, with another --raft.storage.dir, follow " MANUAL_DIR "migrate.md",
-                                  s->dir);
+                                  "To run beside it, with another --raft.storage.dir, follow %s",
+                                  s->dir, MANUAL_TEXT(MANUAL_DIR "migrate.md"));
         if (has_data || foreign[0] != 0)
             return storage_report(s, OC_ECONFLICT,
                                   "%s contains files of another program (%s): move them away, or set "

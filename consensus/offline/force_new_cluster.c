@@ -7,7 +7,7 @@
 #include "consensus/offline/backup.h"
 #include "consensus/offline/check_payloads.h"
 #include "shared/base/fd.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/prompt.h"
 
 #include <errno.h>
@@ -96,8 +96,8 @@ static bool ask_confirmation(const struct force *f)
         "blocks. Choose the server with the newest log.\n"
         "The other machines may have op-batcher and its key, and the first branch on L1 wins. The new cluster "
         "therefore flushes a managed op-batcher after its first block. To revoke that key, the owner of the chain's "
-        "SystemConfig calls setBatcherHash: see " MANUAL_DIR "emergencies.md#revoke-the-batcher-key\n",
-        f->identity->name);
+        "SystemConfig calls setBatcherHash: see %s\n",
+        f->identity->name, MANUAL_TEXT(MANUAL_DIR "emergencies.md#revoke-the-batcher-key"));
     if (!isatty(STDIN_FILENO)) {
         fprintf(stderr, "Cannot ask for confirmation without a terminal: add --yes to confirm.\n");
         return false;

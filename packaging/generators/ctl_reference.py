@@ -23,6 +23,10 @@ class Help:
     def paragraphs(self, heading: str) -> list[str]:
         return [" ".join(text.split()) for text in self.sections[heading].split("\n\n")]
 
+    def manual_page(self) -> str:
+        """The path within the manual. The help has the full path, which depends on where the program is."""
+        return re.sub(r".*/(packaging/pages|share/doc/op-conductor)/", "", self.sections["Manual"])
+
     def rows(self, heading: str) -> list[list[str]]:
         """The two columns of a section. A command without options has no such section."""
         unwrapped = re.sub(r"\n +", " ", self.sections.get(heading, ""))
@@ -73,7 +77,7 @@ def markdown_command(name: str, page: Help, shared: list[list[str]]) -> Iterator
         yield markdown_options(own)
     if re.search(r"[=:/']", page.sections["Examples"]):  # Other examples show nothing that the usage does not.
         yield f"Examples:\n\n```sh\n{page.sections['Examples']}\n```"
-    target = posixpath.relpath(page.sections["Manual"], "/usr/share/doc/op-conductor/reference")
+    target = posixpath.relpath(page.manual_page(), "reference")
     yield f"See [{posixpath.basename(target).partition('#')[0]}]({target})."
 
 
@@ -124,9 +128,11 @@ def man_parts(overview: Help, general: Help, commands: dict[str, Help]) -> Itera
         yield ".PP\nRisks: " + roff(" ".join(page.paragraphs("Risks")))
         yield from man_list(page.rows("Options"))
         yield f".TP\nExamples:\n{man_lines(page.sections['Examples'])}"
-        yield f".PP\nSee {roff(page.sections['Manual'].partition('#')[0])}."
+        yield f".PP\nSee {roff(page.manual_page().partition('#')[0])} in the manual."
     yield ".SH EXIT STATUS"
     yield from man_list(general.rows("Exit codes"))
+    yield ".SH FILES"
+    yield from man_list([["PREFIX/share/doc/op-conductor", "The manual. The packages have the prefix /usr."]])
     yield ".SH SEE ALSO\n.BR op\\-conductor (8)"
 
 

@@ -4,7 +4,7 @@
 
 #include "rpcd/conductorctl/command_lookup.h"
 #include "rpcd/conductorctl/option_table.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/wrap.h"
 
 #include <string.h>
@@ -130,7 +130,7 @@ static void print_command_help(FILE *out, const struct command *c)
     print_command_options(out, c, false);
     print_command_options(out, c, true);
     print_section(out, "Examples", c->examples);
-    fprintf(out, "\nManual:\n  " MANUAL_DIR "%s\n", c->manual);
+    fprintf(out, "\nManual:\n  %s%s\n", MANUAL_TEXT(MANUAL_DIR), c->manual);
 }
 
 void command_print_help(FILE *out, const char *topic)

@@ -6,6 +6,7 @@
 #include "rpcd/status_reader/json_field.h"
 #include "shared/base/clock.h"
 #include "shared/base/fd.h"
+#include "shared/base/manual_path.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -63,6 +64,7 @@ int main(int argc, char **argv)
     /* Open /dev/null in place of any closed standard descriptor, so that no socket gets its number. It is opened
      * read-only, so that writing to a closed stdout still fails. */
     (void)fd_fill_standard(O_RDONLY);
+    manual_locate();
     ctl_default_rpc(rpc_default, sizeof rpc_default);
     int code = ctl_parse(argc, argv, rpc_default, &req);
     if (code != CTL_OK) {

@@ -16,6 +16,7 @@ static const struct {
     {"", "", "", SCOPE_NODE},
 #define FINDING(id, code, check, scope) {code, "docs/runbooks.md#" code, check, SCOPE_##scope},
 #include "rpcd/findings/findings.def"
+#include "shared/base/manual_path.h"
 #undef FINDING
 };
 
@@ -38,7 +39,7 @@ __attribute__((format(printf, 6, 0))) static void add(struct doctor_report *r, c
     f->member = member;
     f->advice = severity == DOCTOR_OK ? remedy : "";
     vsnprintf(f->text, sizeof f->text, format, args);
-    snprintf(f->fix, sizeof f->fix, "%s", severity == DOCTOR_OK ? "" : remedy);
+    (void)manual_resolve(severity == DOCTOR_OK ? "" : remedy, f->fix, sizeof f->fix);
 }
 
 void doctor_add_about(struct doctor_report *r, const char *member, enum doctor_severity severity, enum finding_id id,
@@ -118,7 +119,7 @@ cJSON *doctor_report_to_json(const struct doctor_report *r)
     cJSON *list = cJSON_CreateArray();
     for (const struct doctor_finding *f = r->findings; f < r->findings + r->count && list != NULL; f++) {
         cJSON *item = doctor_finding_to_json(f);
-        (void)cJSON_AddStringToObject(item, "advice", f->advice);
+        (void)cJSON_AddStringToObject(item, "advice", MANUAL_TEXT(f->advice));
         (void)cJSON_AddBoolToObject(item, "next_step", f == next);
         (void)cJSON_AddItemToArray(list, item);
     }

@@ -4,6 +4,7 @@
 #define OC_RPCD_FINDINGS_FINDINGS_H
 
 #include "rpcd/status_reader/conductor_status.h"
+#include "shared/base/manual_path.h"
 
 #define DOCTOR_FINDINGS_MAX 512
 #define DOCTOR_TEXT_SIZE 896
@@ -32,7 +33,7 @@ struct doctor_finding {
     const char *advice; /* A suggested improvement although nothing is wrong, or "". */
     /* The description. The headline (verdict.h) may quote its first sentence as the cause of an outage. */
     char text[DOCTOR_TEXT_SIZE];
-    char fix[DOCTOR_FIX_SIZE]; /* What the operator should do, or "" if nothing is wrong. */
+    char fix[DOCTOR_FIX_SIZE + MANUAL_DIR_SIZE]; /* What the operator should do, or "" if nothing is wrong. */
 };
 
 struct doctor_report {

@@ -9,6 +9,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"
+#include "shared/base/manual_path.h"
 #include "shared/events/event_record.h"
 
 #include <stdio.h>
@@ -114,7 +115,7 @@ void switch_control(struct rpc_call *call)
             shadow_describe_missing_blocks(&p, text);
     }
     if (text[0] != '\0')
-        rpc_reply_outcome(call, OC_ECONFLICT, text);
+        rpc_reply_outcome(call, OC_ECONFLICT, MANUAL_TEXT(text));
     else
         submit_order(call);
 }

@@ -3,6 +3,7 @@
 #include "rpcd/status_reader/conductor_status.h"
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/clock.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/min_max.h"
 #include "shared/proto/ready_reason.h"
 #include "shared/shm/page_members.h"
@@ -204,11 +205,11 @@ void shadow_put_json(const struct status *s, const struct page_consensus *p, str
              s->shadow.is_configured ? "true" : "false");
     text_add_json(out, go_leader != NULL ? go_leader->id : "");
     text_put(out, ",\"obstacle\":");
-    text_add_json(out, has_obstacle ? obstacle : missing_blocks);
+    text_add_json(out, has_obstacle ? MANUAL_TEXT(obstacle) : missing_blocks);
     text_put(out, ",\"go_voters\":%u,\"missing_blocks\":", s->shadow.go_voters);
     text_add_json(out, missing_blocks);
     text_put(out, ",\"cancelled\":");
-    text_add_json(out, p->cancelled_switch);
+    text_add_json(out, MANUAL_TEXT(p->cancelled_switch));
     text_put(out, ",\"go_error\":");
     text_add_json(out, s->shadow.error);
     text_put(out, ",\"tokenless_calls\":%s,\"members\":[",

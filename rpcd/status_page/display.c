@@ -4,6 +4,7 @@
 #include "rpcd/findings/expected_symptoms.h"
 #include "rpcd/status_reader/phrase.h"
 #include "rpcd/status_reader/status_words.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/min_max.h"
 
 #include <inttypes.h>
@@ -229,6 +230,7 @@ void display_put_json(const struct conductor_status *s, const struct doctor_repo
     put_text(o, "l1_endpoint_level", has_endpoint_fault ? "warn" : "");
     put_text(o, "l1_endpoint", words_describe_endpoint(s->self->l1.state));
     put_text(o, "health", s->health_text);
+    put_text(o, "runbooks", MANUAL_TEXT(MANUAL_DIR "runbooks.md"));
     put_halt(s, r, o);
     text_put(o, ",\"voters\":%u,\"reachable_voters\":%u,\"members\":[", s->voters, s->reachable_voters);
     FOR_EACH_MEMBER (m, s) {

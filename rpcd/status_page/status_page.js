@@ -251,7 +251,7 @@
   const sentence = text => /^(op-|conductor|--)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
   const span = seconds => seconds < 172800 ? age(seconds) : (seconds / 86400).toFixed(1) + ' days';
   // The page has no scheme check of its own, because op-conductor starts only with an http or https base URL.
-  function runbookOf(code, textWithoutLink = 'Runbook on this node: /usr/share/doc/op-conductor/runbooks.md#' + code) {
+  function runbookOf(code, textWithoutLink = 'Runbook on this node: ' + last.display.runbooks + '#' + code) {
     if (!last.runbook_base_url) return textWithoutLink;
     return make('a', { href: last.runbook_base_url + '/runbooks.md#' + code, target: '_blank', rel: 'noreferrer' }, 'Runbook: ' + code);
   }

@@ -1,7 +1,7 @@
 #include "supervisor/process/role_users.h"
 
 #include "shared/base/log.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "supervisor/config/flags_and_defaults.h"
 
 #include <errno.h>
@@ -98,8 +98,8 @@ void role_users_find(const struct options *opts, struct role_users *ret)
     else if (opts->node_argv != NULL && opts->node_user[0] == '\0')
         LOG_WARN("op-node runs as root. Choose another user with --node.user");
     if (opts->node_argv != NULL && strcmp(opts->node_user, CONSENSUS_USER) == 0)
-        LOG_WARN("op-node runs as the owner of the Raft log. " MANUAL_DIR
-                 "reference/releases.md says how to give it its own user");
+        LOG_WARN(MANUAL_TEXT("op-node runs as the owner of the Raft log. " MANUAL_DIR
+                             "reference/releases.md says how to give it its own user"));
     if (!has_all)
         LOG_WARN("Some processes share the user of op-conductor, because theirs do not exist",
                  LOG_S("users", CONSENSUS_USER ", " HEALTHD_USER ", " RPCD_USER ", " RELAY_USER ", " OP_NODE_USER));

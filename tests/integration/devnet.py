@@ -29,7 +29,8 @@ def open_terminal():
 def fit_80_columns(text):
     """Returns the lines that a terminal shows, after checking their widths."""
     lines = re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", text.replace("\x1b[H", "\n")).splitlines()
-    assert all(len(line) <= 80 for line in lines), text
+    # The path of the manual depends on where the checkout is.
+    assert all(len(re.sub(r"/\S+/packaging/pages", "", line)) <= 80 for line in lines), text
     return lines
 
 

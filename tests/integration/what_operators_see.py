@@ -36,7 +36,7 @@ def test_unreadable_origins(clusters):
             head.update(parentHash=head["blockHash"], blockHash="0x" + os.urandom(32).hex(),
                         blockNumber=hex(int(head["blockNumber"], 16) + 1), transactions=["0x7ec0"])
             node.call("conductor_commitUnsafePayload", envelope)
-        runbook = "runbook: /usr/share/doc/op-conductor/runbooks.md#l1_origins_unreadable"
+        runbook = "/runbooks.md#l1_origins_unreadable"
         cl.wait_for(lambda: runbook in node.ctl("doctor", code=None), 10, "the warning")
 
 

@@ -291,7 +291,7 @@ def drain_and_halt(c, page, leader):
     other = next(n for n in c.nodes if n is not leader)
     leader.call("conductor_drain", other.name)
     page.wait(f"{text_of('#next .fix')}.endsWith('conductorctl undrain {other.name}')", 10, "the step after a drain")
-    assert page.run(text_of("#next .runbook")).endswith("/usr/share/doc/op-conductor/runbooks.md#drained")
+    assert page.run(text_of("#next .runbook")).endswith("/packaging/pages/runbooks.md#drained")
     assert page.run("document.links.length") == 0, "there is a link although no base URL is set"
     page.wait(f"{text_of('#picture .drained.warn .state')} === 'drained'", 5, "the drained member")
     leader.call("conductor_undrain", other.name)

@@ -1,6 +1,6 @@
 /* Prints the findings of `conductorctl doctor` as text, the worst first. */
 #include "rpcd/conductorctl/doctor/doctor.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/min_max.h"
 
 #include <stdlib.h>
@@ -29,9 +29,10 @@ static void print_remedy(FILE *out, struct terminal t, const struct doctor_findi
     if (f->fix[0] != '\0')
         terminal_printf(out, t, LABEL_COLUMNS, LABEL "%s: %s\n", "", fix_label, f->fix);
     if (f->advice[0] != '\0')
-        terminal_printf(out, t, LABEL_COLUMNS, LABEL "suggestion: %s\n", "", f->advice);
+        terminal_printf(out, t, LABEL_COLUMNS, LABEL "suggestion: %s\n", "", MANUAL_TEXT(f->advice));
     if (f->severity != DOCTOR_OK)
-        terminal_printf(out, t, LABEL_COLUMNS, LABEL "runbook: " MANUAL_DIR "runbooks.md#%s\n", "", f->code);
+        terminal_printf(out, t, LABEL_COLUMNS, LABEL "runbook: %s#%s\n", "", MANUAL_TEXT(MANUAL_DIR "runbooks.md"),
+                        f->code);
 }
 
 /* Returns the findings up to the section `last`, except the next step. The caller frees the text. */

@@ -17,7 +17,7 @@
 #include "rpcd/conductorctl/migrate/checks.h"
 #include "rpcd/conductorctl/migrate/go_back.h"
 #include "shared/base/clock.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -226,9 +226,8 @@ static int wait_for_gossip(const struct ctl_request *req, uint64_t first_number,
         struct conductor_status *leader = cluster_fetch_status(req);
         const bool is_published = has_published(leader, first_number);
         if (is_published)
-            printf("%s leads and publishes its blocks\nthe old op-node must never sequence alone again. See 'From a "
-                   "single sequencer' in " MANUAL_DIR "migrate.md\n",
-                   leader->node);
+            printf("%s leads and publishes its blocks\nthe old op-node must never sequence alone again. See %s\n",
+                   leader->node, MANUAL_TEXT("'From a single sequencer' in " MANUAL_DIR "migrate.md"));
         ctl_status_free(leader);
         if (is_published)
             return CTL_OK;
@@ -308,11 +307,12 @@ static int continue_with_blocks(const struct migration *m, const struct conducto
                                 const struct conductor_status *leader)
 {
     if (own->sequencer_active == NODE_YES && own->conductor_enabled == NODE_NO)
-        return refuse("TWO SEQUENCERS MAY BE RUNNING: the cluster has committed blocks, and this op-node sequences "
-                      "without it. See " MANUAL_DIR "runbooks.md#split_brain");
+        return refuse(
+            MANUAL_TEXT("TWO SEQUENCERS MAY BE RUNNING: the cluster has committed blocks, and this op-node sequences "
+                        "without it. See " MANUAL_DIR "runbooks.md#split_brain"));
     if (m->req->is_abort)
-        return refuse("the migration is complete, because the cluster has committed blocks. Follow 'Back to a single "
-                      "sequencer' in " MANUAL_DIR "migrate.md");
+        return refuse(MANUAL_TEXT("the migration is complete, because the cluster has committed blocks. Follow 'Back "
+                                  "to a single sequencer' in " MANUAL_DIR "migrate.md"));
     printf("the cluster has committed blocks already\n");
     return wait_for_gossip(m->req, leader->consensus_head.number, m->timeout_ms);
 }

@@ -1,7 +1,7 @@
 #include "rpcd/conductorctl/pki/pki.h"
 #include "rpcd/conductorctl/conductorctl.h"
 #include "rpcd/conductorctl/pki/pem_file.h"
-#include "shared/base/manual.h"
+#include "shared/base/manual_path.h"
 #include "shared/base/utf8.h"
 #include "shared/tls/expiry.h"
 
@@ -28,12 +28,10 @@ static bool check_expiry(const X509 *ca, const char *path)
     if (ASN1_TIME_to_tm(X509_get0_notAfter(ca), &end) != 1 || !tls_needs_renewal(timegm(&end), 0, time(NULL)))
         return true;
     const bool is_valid = timegm(&end) > time(NULL);
-    fprintf(
-        stderr,
-        "conductorctl: %s: the CA %s %s on %d-%02d-%02d, and no certificate from it is valid after that. See 'Rotate "
-        "the CA' in " MANUAL_DIR "access.md\n",
-        is_valid ? "warning" : "refused", path, is_valid ? "expires" : "expired", end.tm_year + 1900, end.tm_mon + 1,
-        end.tm_mday);
+    fprintf(stderr,
+            "conductorctl: %s: the CA %s %s on %d-%02d-%02d, and no certificate from it is valid after that. See %s\n",
+            is_valid ? "warning" : "refused", path, is_valid ? "expires" : "expired", end.tm_year + 1900,
+            end.tm_mon + 1, end.tm_mday, MANUAL_TEXT("'Rotate the CA' in " MANUAL_DIR "access.md"));
     return is_valid;
 }
 

@@ -5,6 +5,7 @@
 #include "rpcd/status_reader/batcher_words.h"
 #include "rpcd/status_reader/json_field.h"
 #include "rpcd/status_reader/phrase.h"
+#include "shared/base/manual_path.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -90,7 +91,7 @@ static void print_findings(FILE *out, const struct conductor_status *s)
         if (f->severity != DOCTOR_OK)
             fprintf(out, "\n" LABEL "%s\n" LABEL "%s\n", doctor_severity_name(f->severity), f->text, "fix", f->fix);
         else if (f->advice[0] != '\0')
-            fprintf(out, "\n" LABEL "%s\n", "advice", f->advice);
+            fprintf(out, "\n" LABEL "%s\n", "advice", MANUAL_TEXT(f->advice));
     }
     free(report);
 }
