@@ -24,10 +24,6 @@ target_link_libraries(oc_loop PUBLIC oc_shared PkgConfig::UV)
 add_library(oc_jwt STATIC jwt/jwt.c)
 target_link_libraries(oc_jwt PUBLIC oc_shared PkgConfig::CRYPTO)
 
-# The check for PEM blocks that OpenSSL skips, for the supervisor and the users of libcurl.
-add_library(oc_pem STATIC pem/skipped_blocks.c)
-target_link_libraries(oc_pem PUBLIC oc_shared PRIVATE PkgConfig::CRYPTO)
-
 # TLS without I/O, for consensus and the HTTP server.
 file(GLOB OC_TLS_SOURCES CONFIGURE_DEPENDS tls/*.c)
 add_library(oc_tls STATIC ${OC_TLS_SOURCES})
@@ -36,7 +32,7 @@ target_link_libraries(oc_tls PUBLIC oc_shared PkgConfig::OPENSSL)
 # Trusted CAs and DNS lookup limits, for all users of libcurl.
 file(GLOB OC_CURL_SOURCES CONFIGURE_DEPENDS curl/*.c)
 add_library(oc_curl STATIC ${OC_CURL_SOURCES})
-target_link_libraries(oc_curl PUBLIC oc_shared oc_pem PkgConfig::CURL PRIVATE PkgConfig::OPENSSL)
+target_link_libraries(oc_curl PUBLIC oc_shared PkgConfig::CURL PRIVATE oc_tls)
 
 # WebSocket frames (wslay) and handshakes, without an event loop.
 add_library(oc_websocket_wire STATIC websocket/frames.c websocket/handshake.c)

@@ -1,9 +1,8 @@
-# The supervisor links only libc, and libcrypto to check PEM files.
-# Configuration and decisions use no processes and no sockets.
+# The supervisor links only libc. Configuration and decisions use no processes and no sockets.
 file(GLOB OC_CONDUCTOR_SOURCES CONFIGURE_DEPENDS config/*.c conductor/*.c conductor/*/*.c)
 add_library(oc_conductor STATIC ${OC_CONDUCTOR_SOURCES})
 oc_define_version(oc_conductor config/help.c)
-target_link_libraries(oc_conductor PUBLIC oc_shared oc_pem)
+target_link_libraries(oc_conductor PUBLIC oc_shared)
 
 # Everything that runs processes and uses sockets.
 file(GLOB OC_SUPERVISOR_SOURCES CONFIGURE_DEPENDS check/*.c events/*.c listeners/*.c notify/*.c output/*.c process/*.c

@@ -6,6 +6,7 @@
 #include "shared/base/fd.h"
 #include "shared/base/log.h"
 #include "shared/tls/expiry.h"
+#include "shared/tls/skipped_pem.h"
 #include "shared/worker/worker.h"
 
 #include <fcntl.h>
@@ -24,6 +25,7 @@ struct load {
     char own_name[SERVER_ID_SIZE];
     struct config_tls *tls;            /* The CA bundle follows this struct in the same allocation. */
     struct certificates *certificates; /* NULL if parsing failed, with the reason in `error`. */
+    struct msg_skipped_pem skipped;
     uint8_t digest[SHA256_DIGEST_LENGTH];
     char error[CERTIFICATES_ERROR_SIZE];
 };
@@ -65,6 +67,9 @@ static void load_parse(struct load *l)
                                  .key_bytes = tls->key_bytes,
                                  .ca = (const char *)(tls + 1),
                                  .ca_bytes = tls->ca_bytes};
+    l->skipped.in_cert = pem_warn_of_skipped_block("--consensus.tls.cert", pem.cert, pem.cert_bytes);
+    l->skipped.in_key = pem_warn_of_skipped_block("--consensus.tls.key", pem.key, pem.key_bytes);
+    l->skipped.in_ca = pem_warn_of_skipped_block("--consensus.tls.ca", pem.ca, pem.ca_bytes);
     l->certificates = certificates_new(&pem, l->own_name, l->error);
     if (SHA256((const uint8_t *)tls, sizeof *tls + tls->ca_bytes, l->digest) != NULL)
         return;
@@ -137,6 +142,7 @@ int certificates_load_first(struct core *core, struct loaded_certificates *loade
         return -1;
     }
     load_parse(l);
+    loaded->skipped_at_start = l->skipped;
     const bool is_accepted = load_install(l);
     if (!is_accepted)
         LOG_CRIT("Cannot use TLS between conductors", LOG_S("reason", l->error));
@@ -171,6 +177,7 @@ static void on_parsed(uv_work_t *work, int status)
             LOG_INFO("Using the new certificates for TLS between conductors");
         else
             LOG_ERROR("Cannot load the changed certificates: the old ones stay in use", LOG_S("reason", l->error));
+        core_send_supervisor(l->core, MSG_SKIPPED_PEM, 0, &l->skipped, -1);
         core_send_supervisor(l->core, MSG_CERTIFICATES_RESULT, l->request_id, &result, -1);
     }
     load_free(l);

@@ -10,6 +10,7 @@
 struct loaded_certificates {
     struct tls_validity validity; /* Of the mTLS certificate and its CAs. All zero without TLS. */
     uint8_t digest[32];           /* The SHA-256 of the certificate files in use. */
+    struct msg_skipped_pem skipped_at_start;
 };
 
 /* Installs the certificates that the worker was started with. Returns 0, or logs the reason and returns -1. */

@@ -233,6 +233,7 @@ void node_start(struct node *n)
     core_mark_dirty(&n->core);
     formation_start(&n->core, &n->formation, clock_mono_ms());
     node_publish_changes(n); /* Gives the membership to the peer layer before any peer connects. */
+    core_send_supervisor(&n->core, MSG_SKIPPED_PEM, 0, &n->certificates.skipped_at_start, -1);
     if (worker_ready(&n->worker) < 0)
         core_exit(&n->core, WORKER_EXIT_INTERNAL);
 }

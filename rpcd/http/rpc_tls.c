@@ -3,6 +3,7 @@
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/tls/expiry.h"
+#include "shared/tls/skipped_pem.h"
 #include "shared/tls/web_context.h"
 
 #include <netinet/in.h>
@@ -39,6 +40,8 @@ static SSL_CTX *load(const struct config_tls *tls, struct tls_validity *ret_vali
                                         .key_bytes = tls->key_bytes,
                                         .chain_max = CHAIN_MAX,
                                         .chain_max_bytes = CHAIN_MAX_BYTES};
+    (void)pem_warn_of_skipped_block("--rpc.tls.cert", files.cert, files.cert_bytes);
+    (void)pem_warn_of_skipped_block("--rpc.tls.key", files.key, files.key_bytes);
     return tls_web_context_new(&files, ret_valid, error);
 }
 

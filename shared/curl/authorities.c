@@ -7,7 +7,7 @@
 #include "shared/base/log.h"
 #include "shared/base/system_authorities.h"
 #include "shared/base/url.h"
-#include "shared/pem/skipped_blocks.h"
+#include "shared/tls/skipped_pem.h"
 
 #include <dirent.h>
 #include <errno.h>

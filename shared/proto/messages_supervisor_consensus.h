@@ -137,6 +137,12 @@ struct msg_order_applied {
     struct order_command order;
 };
 
+/* Which files of --consensus.tls.* have a part that OpenSSL skips. */
+struct msg_skipped_pem {
+    uint8_t in_cert, in_key, in_ca;
+    uint8_t reserved[5];
+};
+
 struct msg_certificates_result {
     uint32_t is_accepted; /* 0 if the new certificates were rejected, and the old ones stay in use. */
     uint32_t reserved;

@@ -90,8 +90,7 @@ static void complete_mistakes(const struct env_file *file, struct options *opts)
     for (unsigned i = 0; i < opts->mistakes.count; i++) {
         struct options_mistake *m = &opts->mistakes.items[i];
         const int index = env_file_find(file, m->setting);
-        if (m->kind != MISTAKE_IN_FILE)
-            m->line = index >= 0 ? file->lines[index] : find_line(file, opts, NULL, m->setting);
+        m->line = index >= 0 ? file->lines[index] : find_line(file, opts, NULL, m->setting);
     }
 }
 

@@ -3,18 +3,15 @@
  * reason, --check rejects only the few that it has always rejected, and warns of the others. */
 #include "supervisor/config/options_internal.h"
 
-#include "shared/base/fd.h"
 #include "shared/base/typing_mistakes.h"
 #include "shared/base/url.h"
-#include "shared/pem/skipped_blocks.h"
+#include "shared/proto/messages_supervisor_consensus.h"
 #include "supervisor/config/env.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define NO_BREAK_SPACE "\xc2\xa0"
@@ -220,47 +217,18 @@ void options_find_missing_prefixes(struct options *opts, const struct env_file *
 
 /* ---- PEM files ---- */
 
-/* An unreadable file has no mistake here, because whoever loads the file reports that. */
-static const char *find_mistake_in_pem_file(const char *path)
+void options_note_skipped_pem(struct options *opts, const struct msg_skipped_pem *skipped)
 {
-    struct stat st;
-    const char *mistake = NULL;
-    int fd = path != NULL && *path != '\0' ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1;
-    if (fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size <= CONFIG_AUTHORITIES_MAX_BYTES) {
-        const size_t size = (size_t)st.st_size;
-        char *text = malloc(size + 1);
-        if (text != NULL && fd_pread_all(fd, text, size, 0) == 0)
-            mistake = pem_find_skipped_block(text, size);
-        if (text != NULL)
-            explicit_bzero(text, size);
-        free(text);
-    }
-    fd_close(&fd);
-    return mistake;
-}
-
-static void find_mistakes_in_pem_files(struct options *o)
-{
-    const char *const files[][2] = {{"consensus.tls.cert", o->tls_cert},
-                                    {"consensus.tls.key", o->tls_key},
-                                    {"consensus.tls.ca", o->tls_ca},
-                                    {"rpc.tls.cert", o->rpc_tls_cert},
-                                    {"rpc.tls.key", o->rpc_tls_key}};
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-        record(o, MISTAKE_IN_FILE, files[i][0], find_mistake_in_pem_file(files[i][1]));
-}
-
-void options_check_pem_files_again(struct options *opts)
-{
+    static const char problem[] = "has a PEM block that is not read: each must be a complete, plain CERTIFICATE or "
+                                  "key in UTF-8, with its line breaks and without indentation";
     const struct options_mistakes before = opts->mistakes;
     opts->mistakes.count = 0;
     for (unsigned i = 0; i < before.count; i++)
         if (before.items[i].kind != MISTAKE_IN_FILE)
             opts->mistakes.items[opts->mistakes.count++] = before.items[i];
-    const unsigned kept = opts->mistakes.count;
-    find_mistakes_in_pem_files(opts);
-    for (unsigned i = kept; i < opts->mistakes.count; i++)
-        log_mistake(&opts->mistakes.items[i]);
+    record(opts, MISTAKE_IN_FILE, "consensus.tls.cert", skipped->in_cert != 0 ? problem : NULL);
+    record(opts, MISTAKE_IN_FILE, "consensus.tls.key", skipped->in_key != 0 ? problem : NULL);
+    record(opts, MISTAKE_IN_FILE, "consensus.tls.ca", skipped->in_ca != 0 ? problem : NULL);
 }
 
 /* The conductor starts without op-batcher's program, but the operator must not count on this candidate. */
@@ -289,6 +257,4 @@ void options_find_likely_mistakes(struct options *opts, const struct given *give
     record(opts, MISTAKE_IN_VALUE, "batcher.command", find_missing_program(opts->batcher_argv));
     for (char *const *entry = given->envp; entry != NULL && *entry != NULL; entry++)
         record(opts, MISTAKE_IN_VALUE, *entry, find_mistake_in_variable(opts, *entry));
-    record(opts, MISTAKE_IN_VALUE, "SSL_CERT_FILE=", find_mistake_in_pem_file(env_find(given->envp, "SSL_CERT_FILE")));
-    find_mistakes_in_pem_files(opts);
 }

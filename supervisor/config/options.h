@@ -201,8 +201,9 @@ void options_log_warnings(const struct options *opts);
 /* Logs opts->mistakes, except for those that the message `error` already describes. */
 void options_log_mistakes(const struct options *opts, const char *error);
 void options_describe_mistake(const struct options_mistake *mistake, char ret[OPTIONS_MISTAKE_TEXT_SIZE]);
-/* Reads the certificate and key files, replaces their entries in opts->mistakes, and logs these. */
-void options_check_pem_files_again(struct options *opts);
+/* Replaces the entries for the certificate and key files in opts->mistakes with what consensus has found. */
+struct msg_skipped_pem;
+void options_note_skipped_pem(struct options *opts, const struct msg_skipped_pem *skipped);
 /* Logs which L1 endpoint is used and why, with any API key redacted. */
 void options_log_l1(const struct options *opts);
 

@@ -7,6 +7,7 @@
 #ifndef OC_SUPERVISOR_PROCESS_CERTIFICATE_FILES_H
 #define OC_SUPERVISOR_PROCESS_CERTIFICATE_FILES_H
 
+#include "shared/proto/messages_supervisor_consensus.h"
 #include "supervisor/config/file_watch.h"
 #include "supervisor/config/options.h"
 #include "supervisor/process/worker_start.h"
@@ -24,6 +25,7 @@ struct certificate_files {
     struct file_watch watch;
     bool is_read_requested; /* The next certificate_files_poll must read the files, even if they are unchanged. */
     bool is_rejected;       /* The files on disk are unusable, so a restart of op-conductor would fail. */
+    struct msg_skipped_pem skipped; /* What consensus has last reported about the files. */
 };
 
 /* Reads the certificate files at startup. Returns 0, or a negative code with a message in `error`. */

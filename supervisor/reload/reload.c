@@ -101,7 +101,6 @@ out:
 
 static int read_certificates(struct reload *r, char *error, size_t error_size)
 {
-    options_check_pem_files_again(r->env.opts);
     r->next = *r->env.opts;
     snprintf(r->summary, sizeof r->summary, "changed: the certificate files of the RPC port");
     return certificate_files_read_rpc(r->env.opts, &r->next_tls, error, error_size);
@@ -207,6 +206,7 @@ void reload_on_request(struct reload *r, const struct chan_msg *msg)
     memcpy(&ask, msg->body, sizeof ask);
     ask.who[sizeof ask.who - 1] = '\0';
     if (ask.is_reload == 0) {
+        options_note_skipped_pem(r->env.opts, &r->env.certificates->skipped);
         char *result = settings_show(r->env.opts);
         answer(r, msg->request_id, 0, result);
         free(result);

@@ -251,6 +251,10 @@ static int on_message(void *ctx, enum proc_role from, struct chan_msg *msg)
         answer_node_log(rt, msg);
         return 0;
     }
+    if (msg->type == MSG_SKIPPED_PEM) {
+        memcpy(&rt->certificates.skipped, msg->body, sizeof rt->certificates.skipped);
+        return 0;
+    }
     if (msg->type == MSG_CERTIFICATES_RESULT) {
         certificate_files_on_result(&rt->certificates, msg->body);
         return 0;

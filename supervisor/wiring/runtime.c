@@ -157,7 +157,6 @@ static void send_certificates(struct runtime *rt, uint64_t now_ns)
     int fd = certificate_files_poll(&rt->certificates, now_ns);
     if (fd < 0)
         return;
-    options_check_pem_files_again(rt->opts);
     (void)worker_channel_send(consensus, MSG_CERTIFICATES, 0, &empty, fd);
     fd_close(&fd);
 }

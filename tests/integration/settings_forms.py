@@ -55,7 +55,8 @@ def test_literal_values(bin_dir):
                 assert all(words in said for words in expected), said
             (keys / "ca.crt").write_text(ca + textwrap.indent(ca, "  "))
             c.write(RAFT_STORAGE_DIR=f"{c.dir}/$HOME")
-            assert "--consensus.tls.ca has a PEM block" in c.ctl("reload").stderr and "is not read" in c.logged()
+            assert c.ctl("reload").returncode == 0
+            cl.wait_for(lambda: "--consensus.tls.ca has a PEM block" in c.ctl("doctor").stderr, 30, "the warning")
             assert "sets nothing" not in c.ctl("doctor").stderr
             (keys / "ca.crt").write_text(ca)
             cl.wait_for(lambda: "PEM block" not in c.ctl("settings").stderr, 30, "the corrected file to be read")
@@ -65,6 +66,25 @@ def test_literal_values(bin_dir):
                 done = c.ctl(*words)
                 assert done.returncode == code and cause in done.stderr, done
     print("what no shell expands is taken literally, with a warning wherever the settings are read")
+
+
+def test_a_skipped_pem_block_is_named_from_the_start(bin_dir):
+    with conductor(bin_dir) as c:
+        for words in (("init", c.dir), ("issue", "seq-1", c.dir), ("issue", "seq-1,localhost", c.dir)):
+            assert c.run("pki", *words, program="conductorctl").returncode == 0
+        for path in (c.dir / "ca.crt", c.dir / "rpc/seq-1.crt"):
+            path.write_text(path.read_text() + textwrap.indent(path.read_text(), "  "))
+        c.write(RAFT_BOOTSTRAP="true", CONSENSUS_TLS_CA=c.dir / "ca.crt", CONSENSUS_TLS_CERT=c.dir / "seq-1.crt",
+                CONSENSUS_TLS_KEY=c.dir / "seq-1.key", RPC_TLS_CERT=c.dir / "rpc/seq-1.crt",
+                RPC_TLS_KEY=c.dir / "rpc/seq-1.key")
+        check = c.check()
+        assert check.returncode == 0, check
+        with c.running():
+            cl.wait_for(lambda: c.ctl("leader").returncode == 0, 30, "a leader")
+            assert "--consensus.tls.ca has a PEM block" in c.ctl("doctor").stderr
+            for said in (check.stderr, c.logged()):
+                assert "--consensus.tls.ca has a PEM block" in said, said
+                assert "--rpc.tls.cert has a PEM block" in said and ".key has" not in said, said
 
 
 def service(name):

@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("supervisor", "consensus", "healthd", "rpcd", "shared")
 LIBC = {"libc", "ld-linux-x86-64", "ld-linux-aarch64"}
 MAY_LINK = {
-    "op-conductor": {"libcrypto"},
+    "op-conductor": set(),
     "op-conductor-consensus": {"libraft", "libuv", "libssl", "libcrypto", "libseccomp"},
     "op-conductor-healthd": {"libuv", "libcurl", "libcjson", "libssl", "libcrypto", "libwslay", "libseccomp"},
     "op-conductor-rpcd": {"libuv", "libcurl", "libcjson", "libllhttp", "libssl", "libcrypto", "libwslay", "libseccomp"},
@@ -39,11 +39,10 @@ MAY_INCLUDE = {
     "shared": {
         "base": "",
         "clients": "",
-        "pem": "",
-        "curl": "base pem",
         "json": "base",
         "proto": "base",
         "tls": "base",
+        "curl": "base tls",
         "http": "base tls",
         "payload": "base json",
         "shm": "base proto",

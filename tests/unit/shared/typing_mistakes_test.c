@@ -1,6 +1,6 @@
 /* Values and PEM files as people type and paste them. */
 #include "shared/base/typing_mistakes.h"
-#include "shared/pem/skipped_blocks.h"
+#include "shared/tls/skipped_pem.h"
 #include "tests/unit/testing.h"
 
 #include <stdio.h>

@@ -1,10 +1,12 @@
 /* Compares the BEGIN and END lines that a person sees with the blocks that OpenSSL reads. */
-#include "shared/pem/skipped_blocks.h"
+#include "shared/tls/skipped_pem.h"
+
+#include "shared/base/log.h"
 
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 static bool has(const char *line, size_t len, const char *word)
@@ -27,8 +29,8 @@ static size_t count_markers(const char *text, size_t len)
     return count;
 }
 
-/* Counts the certificates and keys that OpenSSL finds. It does not parse their contents, which takes 60 ms for a
- * system's CA bundle and would block the supervisor. */
+/* Counts the certificates and keys that OpenSSL finds. PEM_X509_INFO_read_bio would also count a TRUSTED
+ * CERTIFICATE, which our readers skip, and would parse each certificate a second time. */
 static size_t count_blocks(const char *text, size_t len)
 {
     BIO *in = len <= INT_MAX ? BIO_new_mem_buf(text, (int)len) : NULL;
@@ -58,4 +60,15 @@ const char *pem_find_skipped_block(const char *text, size_t len)
         return "has a PEM block that is not read: each must be a complete, plain CERTIFICATE or key, with its line "
                "breaks and without indentation";
     return NULL;
+}
+
+bool pem_warn_of_skipped_block(const char *flag, const char *text, size_t len)
+{
+    char message[256];
+    const char *problem = pem_find_skipped_block(text, len);
+    if (problem == NULL)
+        return false;
+    snprintf(message, sizeof message, "The file of %s %s", flag, problem);
+    LOG_WARN(message);
+    return true;
 }
