@@ -56,11 +56,7 @@ logical_lines() {
             print first, line
         }
         NR == 1 { sub(/^\357\273\277/, "") }
-        /\r[^\r]/ && !has_warned++ {
-            print "install: warning: in line " NR " of " ENVIRON["TITLE"] ", a carriage return (CR) alone does not end " \
-                "the line: save the file with LF or CRLF line ends" | "cat >&2"
-            close("cat >&2")
-        }
+        /\r[^\r]/ { first = NR; refuse("has a carriage return (CR) in mid-line: save the file as UTF-8, with LF or CRLF line ends") }
         /^[ \t]*#/ || (/^[ \t]*;/ && !is_hook(held)) { next }
         held == "" { first = NR }
         held != "" && is_next_entry($0) { refuse("continues into line " NR ": remove the last backslash, or indent that line") }

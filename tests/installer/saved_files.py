@@ -90,6 +90,9 @@ def test_answers(tmp_path, form, first):
     (path := tmp_path / "given").write_text(f"{first}ID=seq-1\nNODE_COMMAND=op-node \\\n --a\nSET=paused=true\n")
     script = 'read_answers < "$1"; echo "$ID,$NODE_COMMAND,$settings"'
     compare(path, form, lambda: shell("answers.sh", script, path))
+    path.write_text(f"{first}ID=seq-1\n".replace("\n", "\r") * 2)
+    is_accepted, said = shell("answers.sh", script, path)
+    assert not is_accepted and "carriage return" in said, said
 
 
 def test_cluster_file(tmp_path, form):
