@@ -15,7 +15,7 @@ _conductorctl() {
         help) COMPREPLY=($(compgen -W 'accept-loss active add-nonvoter add-voter adopt-head backup batcher bench-disk bootstrap call demote discarded doctor drain events flashblocks force-new-cluster halt help history invite leader members migrate node note-deploy options override pause payload pki reload remove report restart restore resume rollout settings shadow status stop timeline token transfer undrain unpause wait-ready' -- "$cur")); return ;;
         shadow) COMPREPLY=($(compgen -W 'hand-back take-over' -- "$cur")); return ;;
         token) COMPREPLY=($(compgen -W 'batcher node operate read' -- "$cur")); return ;;
-        pki) COMPREPLY=($(compgen -W 'init issue' -- "$cur")); return ;;
+        pki) COMPREPLY=($(compgen -W 'init issue renew-rpc' -- "$cur")); return ;;
         rollout) COMPREPLY=($(compgen -W 'guard prepare' -- "$cur")); return ;;
         override) COMPREPLY=($(compgen -W 'false true' -- "$cur")); return ;;
         adopt-head) COMPREPLY=($(compgen -W 'majority' -- "$cur")); return ;;

@@ -19,7 +19,7 @@ void manual_locate(void)
         {2, "packaging/pages"},                  /* BUILD/bin/PROGRAM */
         {3, "share/doc/op-conductor"},           /* PREFIX/libexec/op-conductor/WORKER */
     };
-    char self[PATH_MAX] = "", dir[MANUAL_DIR_SIZE], page[PATH_MAX];
+    char self[PATH_MAX] = "", dir[MANUAL_DIR_SIZE];
     if (readlink("/proc/self/exe", self, sizeof self - 1) < 0)
         return;
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
@@ -29,8 +29,7 @@ void manual_locate(void)
         if (end == NULL ||
             snprintf(dir, sizeof dir, "%.*s/%s/", (int)(end - self), self, places[i].below) >= (int)sizeof dir)
             continue;
-        snprintf(page, sizeof page, "%srunbooks.md", dir);
-        if (access(page, F_OK) == 0) {
+        if (access(dir, F_OK) == 0) {
             snprintf(found, sizeof found, "%s", dir);
             return;
         }
