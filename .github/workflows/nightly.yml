@@ -47,7 +47,7 @@ jobs:
         run: |
           apt-get install -y --no-install-recommends systemd-container mmdebstrap openssh-client podman buildah runc docker-compose
           # The container's own files are on an overlay, which cannot carry another.
-          mkdir -p build/machines && mount -t tmpfs -o size=8g tmpfs build/machines
+          mkdir -p build/vm && mount -t tmpfs -o size=8g tmpfs build/vm
       - name: Restore the corpus of earlier nights
         if: matrix.shard == 'fuzzing'
         uses: actions/cache@v6
