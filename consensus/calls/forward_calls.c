@@ -44,12 +44,11 @@ int forward_calls_request(struct core *core, struct calls *calls, const struct c
         return OC_EPROTO;
     const bool is_started = core->driver != NULL;
     const struct member *m = is_started ? identity_find_name(core_membership(core), call->member) : NULL;
-    const int rc = m != NULL ? peers_check_calls(core->peers, m->id) : OC_ECLOSED;
-    if (rc == 0)
+    if (m != NULL && peers_takes_calls(core->peers, m->id))
         calls_start(calls, msg->request_id, m->id, call->request, call->len, clock_mono_ms());
     else if (m == NULL && is_started)
         finish(core, msg->request_id, CALL_NO_MEMBER, -1);
     else
-        finish(core, msg->request_id, rc == OC_EVERSION ? CALL_EARLIER_RELEASE : CALL_NOT_CONNECTED, -1);
+        finish(core, msg->request_id, CALL_NOT_CONNECTED, -1);
     return 0;
 }

@@ -5,8 +5,7 @@
  * time.
  *
  * So the leader sends its status report to the replicas after each acknowledgement, and a replica wakes its supervisor
- * once it has both that report and the block's log entry. Voters get neither, because they wait for gossip anyway. The
- * report is an ordinary one, so a member with an earlier release merely keeps its own delays. */
+ * once it has both that report and the block's log entry. Voters get neither, because they wait for gossip anyway. */
 #ifndef OC_CONSENSUS_COMMIT_FEED_REPLICAS_H
 #define OC_CONSENSUS_COMMIT_FEED_REPLICAS_H
 

@@ -15,8 +15,6 @@ static bool get_current_report(const struct core *core, uint64_t id, uint64_t no
  * do, because in a long stall every head is stale, and every voter may have had its attempt. */
 static uint32_t eligibility_of(const struct msg_status_report *r)
 {
-    if (r->rank_inputs.eligibility == ELIGIBILITY_UNREPORTED)
-        return !r->paused && r->reason == READY_OK ? ELIGIBILITY_FULL : ELIGIBILITY_UNREPORTED;
     /* A voter that cannot sequence helps only if it can pass leadership on. */
     if (r->rank_inputs.eligibility == ELIGIBILITY_NONE && r->failover.sequencers == 0)
         return ELIGIBILITY_UNREPORTED;

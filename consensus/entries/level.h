@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #define LEVEL_HIGHEST 7
-/* Every release that can share a cluster with this release supports this level. Do not raise it along with
- * LEVEL_HIGHEST. */
+/* What a member counts as until it has announced its level. The storage of old releases starts out there, and a member
+ * may be pinned to it. Do not raise it along with LEVEL_HIGHEST. */
 #define LEVEL_COMMON 2
 /* From this level on, payloads are retained on disk, and members fetch missing ones from each other. */
 #define LEVEL_RETAINED_PAYLOADS 3

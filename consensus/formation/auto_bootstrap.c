@@ -41,12 +41,12 @@ static bool may_have_cluster(const struct bootstrap_view *v, struct reason *ret_
         if (s->kind == PROBED_UNKNOWN)
             has_unprobed = true;
         if (s->kind == PROBED_MEMBER || s->kind == PROBED_ALONE || s->announced.height > 0) {
-            reason_set(ret_why, REASON_AWAITING_JOIN, OUTSIDE_NOT_ADDED " %s's cluster adds it",
+            reason_set(ret_why, REASON_AWAITING_JOIN, "it waits until the leader of %s's cluster adds it",
                        v->list->members[i].name);
             return true;
         }
     }
-    reason_set(ret_why, REASON_DISCOVERING, OUTSIDE_LOOKS);
+    reason_set(ret_why, REASON_DISCOVERING, "it looks for the other members");
     return has_unprobed;
 }
 
@@ -63,7 +63,8 @@ uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *re
     for (unsigned i = v->list->initial_count; i-- > 0;) {
         const struct probe_result *s = v->probed[i];
         if (!can_take_part(v, s)) {
-            reason_set(ret_why, REASON_TOO_FEW_MEMBERS, OUTSIDE_TOO_FEW ". %.60s: %.150s", v->list->members[i].name,
+            reason_set(ret_why, REASON_TOO_FEW_MEMBERS, "too few initial members are there. %.60s: %.150s",
+                       v->list->members[i].name,
                        s->kind == PROBED_ABSENT ? s->problem : "its --raft.initial-members differs");
             continue;
         }
@@ -73,7 +74,8 @@ uint64_t bootstrap_choose_node(const struct bootstrap_view *v, struct reason *re
     }
     if (!is_majority(v, participants))
         return 0;
-    reason_set(ret_why, REASON_AWAITING_BOOTSTRAP, OUTSIDE_NO_AGREEMENT " to form a cluster");
+    reason_set(ret_why, REASON_AWAITING_BOOTSTRAP,
+               "it waits until a majority of the initial members agrees to form a cluster");
     return node_id;
 }
 

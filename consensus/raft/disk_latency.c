@@ -96,8 +96,8 @@ uint64_t driver_voters_disk_ms(const struct driver *d)
     }
     qsort(disks_ms, others, sizeof *disks_ms, compare_shortest_first);
     /* A candidate needs votes from the faster half of the other voters. One of those may be the failed leader, so the
-     * latency of the next slower voter is used. A voter reports no latency if it has not written recently or runs an
-     * earlier release. The duration of this server's own last vote write therefore serves as a lower bound. */
+     * latency of the next slower voter is used. A voter reports no latency if it has not written recently.
+     * The duration of this server's own last vote write therefore serves as a lower bound. */
     const size_t needed = others > 0 ? min_u64((others + 1) / 2, others - 1) : 0;
     return max_u64(disks_ms[needed], d->disk.vote_write_ms);
 }

@@ -17,8 +17,8 @@
  * bypass that timeout. For example, a transfer is aborted, the leader renews its lease, and then the delayed TimeoutNow
  * arrives. Or a follower grants a lease, restarts, and votes immediately because it has forgotten its leader.
  *
- * The messages are Raft messages whose log index is LEASE_INDEX_BASE plus the timestamp. Earlier releases therefore
- * take part in rule 1 without knowing it:
+ * The messages are Raft messages whose log index is LEASE_INDEX_BASE plus the timestamp. So rule 1 needs no
+ * message of its own:
  *
  *   request  an empty AppendEntries. Any follower resets its election timer and rejects the index.
  *   grant    that rejection, which repeats the index. It never waits for a log write.

@@ -10,7 +10,7 @@
  *
  * A member therefore attests against a block only if it has reported a new L1 head since this node applied the block.
  * A real reorg brings such a head. If the block was committed after the reorg, the next L1 block does. Each node
- * observes this for itself, so the rule also covers members of earlier releases. */
+ * observes this for itself. */
 #ifndef OC_CONSENSUS_RULES_EVIDENCE_AGE_H
 #define OC_CONSENSUS_RULES_EVIDENCE_AGE_H
 

@@ -34,10 +34,8 @@ struct member_report {
     uint64_t endpoint_timestamp;
     struct derivation_report derivation;
     struct branch_report branch;
-    /* The oldest block whose payload the member may still retain. The value is 0 if the member runs an older release
-     * that reports neither this field nor `derivation`. */
-    uint64_t retained_from;
-    uint64_t applied_index; /* The member's applied log index, or 0 if its release does not report it. */
+    uint64_t retained_from; /* The oldest block whose payload the member may still retain. */
+    uint64_t applied_index; /* The member's applied log index. */
     /* member_reports_evaluate() sets the remaining fields. */
     struct block_id derived; /* The newest block that op-node has derived from L1. */
     bool is_on_other_chain;  /* The member's op-node follows another chain than the cluster. */

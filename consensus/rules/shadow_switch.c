@@ -37,8 +37,8 @@ static bool have_all_stopped_forwarding(const struct switch_input *in)
     return true;
 }
 
-/* A member confirms a hand-back as soon as it has applied the entry. One with a slow disk does that too late, and one
- * with release 0.4.0 never. They only have to be running, so any new status report counts too. */
+/* A member confirms a hand-back as soon as it has applied the entry. One with a slow disk does that too late. It only
+ * has to be running, so any new status report counts too. */
 static bool have_all_confirmed_hand_back(const struct switch_input *in)
 {
     FOR_EACH_MEMBER (m, in) {

@@ -31,6 +31,7 @@ struct call {
     const char *params;
     const char *plain_params; /* If `params` are rejected, call_ask tries again with these, unless they are NULL. */
     long timeout_ms;
+    bool accepts_old_release; /* Without this, the status of a release before OLDEST_RELEASE ends the program. */
     /* call_all writes the outcome into the following fields. */
     enum call_failure failure;
     enum reason_code reason;

@@ -70,7 +70,7 @@ static bool add_param(cJSON *params, char type, const char *word)
 }
 
 /* Returns the types of the parameters that a command sends, in the notation of the method table. The membership version
- * is always among them, because earlier releases require it. */
+ * is always among them, because the Go op-conductor requires it. */
 static const char *find_param_types(const struct method *m)
 {
     if (m->id == METHOD_ADD_VOTER || m->id == METHOD_ADD_NONVOTER)

@@ -16,7 +16,7 @@
 static void check_speed(struct doctor_report *r, const struct conductor_status *s)
 {
     const struct base_intervals pace = {.election_ms = s->election_timeout_ms};
-    /* The election timeout is unknown if the node runs an earlier release, or if its consensus process is down. */
+    /* The election timeout is unknown if the node's consensus process is down. */
     if (pace.election_ms == 0)
         return;
     FOR_EACH_MEMBER (m, s) {

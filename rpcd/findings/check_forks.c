@@ -102,7 +102,7 @@ static void report_execution_fork(struct doctor_report *r, const struct member_s
         "%s", text);
 }
 
-/* A member that cannot be checked is only advice: an earlier release and a client without the debug API both work. */
+/* A member that cannot be checked is only advice, because a client without the debug API works too. */
 static void check_next_fork(struct doctor_report *r, const struct conductor_status *s)
 {
     char text[DOCTOR_TEXT_SIZE] = "";

@@ -13,7 +13,7 @@ static const char *find_connection_fix(const struct member_status *m)
 {
     const enum reason_code refusal = m->refusal_reason;
     if (refusal == REASON_INCOMPATIBLE_RELEASE)
-        return "upgrade that node: see " MANUAL_DIR "upgrading.md";
+        return RELEASE_TOO_OLD_FIX;
     if (refusal == REASON_OTHER_CLUSTER)
         return "compare conductorctl status on both nodes. Stop the one whose cluster lacks the chain's newest blocks, "
                "and move its storage directory away";

@@ -35,7 +35,7 @@ static const char *const fixes[REASON_COUNT] = {
         ". If that node is permanently lost, restart this conductor, which still remembers it",
     [REASON_CATCHING_UP] = "wait: it gets its vote when it has replicated the log. If this persists, " ADD_IT,
     [REASON_REMOVED] = "to add it again, " ADD_IT ". Otherwise stop this conductor",
-    [REASON_INCOMPATIBLE_RELEASE] = "run the same release on all nodes: see " MANUAL_DIR "upgrading.md",
+    [REASON_INCOMPATIBLE_RELEASE] = RELEASE_TOO_OLD_FIX,
     [REASON_OTHER_CLUSTER] =
         "compare conductorctl status here and on the other nodes. If their cluster has the chain's newest blocks, stop "
         "this conductor, move its storage directory away, and start it",

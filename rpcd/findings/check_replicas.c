@@ -35,10 +35,9 @@ void doctor_check_replicas(struct doctor_report *r, const struct conductor_statu
         char fix[DOCTOR_FIX_SIZE];
         if (member_is_other_replica(m))
             check_following(r, s, m);
-        /* A leader of an earlier release adds a replica without complaint. */
+        /* A member can be restarted as a replica at any level. */
         if (m->is_replica && s->level != 0 && s->level < REPLICA_LEVEL)
-            doctor_add(r, DOCTOR_WARNING, FINDING_REPLICA_LEVEL,
-                       "upgrade every member to 0.5.0 or later, and remove any --raft.max-level",
+            doctor_add(r, DOCTOR_WARNING, FINDING_REPLICA_LEVEL, "start every member, and remove any --raft.max-level",
                        "the cluster's feature level is below %d, so a leader may take replica %s for a standby",
                        REPLICA_LEVEL, m->id);
         if (!m->is_replica || !m->is_voter)

@@ -11,7 +11,7 @@
 
 void describe_stall_impact(const struct conductor_status *s, char ret[DOCTOR_TEXT_SIZE])
 {
-    /* Earlier releases do not report stall_ms. The age of the head is only a fallback, because it includes halts. */
+    /* The age of the head is only a fallback, because it includes halts. */
     uint64_t length_ms = s->stall_ms;
     if (length_ms == 0 && expected_block_is_overdue(s))
         length_ms = s->head_unchanged_ms;

@@ -133,6 +133,9 @@ struct doctor_report *doctor_check_status(const struct conductor_status *s)
     if (r == NULL)
         return NULL;
     r->count = 0;
+    if (!doctor_check_own_release(r, s))
+        return r;
+    doctor_check_releases(r, s);
     doctor_check_shadow(r, s);
     doctor_check_other_cluster(r, s);
     doctor_check_halt(r, s);

@@ -1,10 +1,15 @@
 /* Derives findings, each a problem with its fix, from the status of one node. conductorctl doctor prints all findings,
- * and verdict.h summarizes them. The checks accept a status from any release, and make no calls. */
+ * and verdict.h summarizes them. The checks make no calls. */
 #ifndef OC_RPCD_FINDINGS_FINDINGS_H
 #define OC_RPCD_FINDINGS_FINDINGS_H
 
 #include "rpcd/status_reader/conductor_status.h"
+<<<<<<< HEAD
+#include "shared/base/manual.h"
+#include "shared/proto/oldest_release.h"
+=======
 #include "shared/base/manual_path.h"
+>>>>>>> main
 
 #define DOCTOR_FINDINGS_MAX 512
 #define DOCTOR_TEXT_SIZE 896
@@ -12,6 +17,10 @@
 /* An unsafe head counts as lagging only if it is more than this many blocks behind another head, because the members'
  * heads are sampled at different moments. */
 #define DOCTOR_LAG_BLOCKS 5
+
+#define RELEASE_TOO_OLD_FIX                                                                                            \
+    "upgrade every member to " OLDEST_RELEASE " first. If a node already has a later release, install " OLDEST_RELEASE \
+    " there, and keep its storage. See " MANUAL_DIR "upgrading.md"
 
 enum doctor_severity { DOCTOR_OK, DOCTOR_WARNING, DOCTOR_ERROR };
 
@@ -104,6 +113,9 @@ void doctor_check_retention(struct doctor_report *r, const struct conductor_stat
  * the others, non-voters that should be promoted, and payloads that too few voters have. */
 void doctor_check_recovery(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_publishing(struct doctor_report *r, const struct conductor_status *s);
+/* Returns false if the node's release is too old for its status to be judged. */
+bool doctor_check_own_release(struct doctor_report *r, const struct conductor_status *s);
+void doctor_check_releases(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_connections(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_members(struct doctor_report *r, const struct conductor_status *s);
 void doctor_check_replicas(struct doctor_report *r, const struct conductor_status *s);

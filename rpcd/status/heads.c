@@ -63,9 +63,7 @@ struct endpoint_lag heads_endpoint_lag(const struct page_consensus *c, const str
         highest = max_u64(highest, r->facts.node_l1.head.number);
         newest_s = max_u64(newest_s, r->rank_inputs.l1_timestamp);
     }
-    /* A member that runs an earlier release reports no timestamp for its endpoint's head, so the lag in seconds is
-     * estimated from the number of blocks. */
-    const uint64_t seconds = own_s != 0 ? newest_s - own_s : (highest - own) * L1_SLOT_S;
+    const uint64_t seconds = newest_s - own_s;
     /* A short lag is reported as 0 blocks, so that alerts do not fire merely because a fast L1 has advanced since the
      * last check. */
     return (struct endpoint_lag){.blocks = seconds > LIMIT_L1_CHECK_LAG_S ? highest - own : 0, .seconds = seconds};

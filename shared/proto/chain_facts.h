@@ -96,8 +96,7 @@ struct derivation_report {
 struct branch_report {
     uint8_t ancestor_parent[HASH_SIZE]; /* The parent hash of chain_facts.ancestor. */
     struct block_id rederived;          /* A discarded block that op-node has derived anew (undo_rewind.h). */
-    /* The index of the log entry that holds msg_status_report.unacknowledged. Release 0.3.0 sends only the block, and
-     * does so even if a later leader has acknowledged it. */
+    /* The index of the log entry that holds msg_status_report.unacknowledged. */
     uint64_t failed_index;
 };
 

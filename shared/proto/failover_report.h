@@ -1,5 +1,4 @@
-/* The part of a status report that members use to share one failover policy (docs/reference/failover.md). Releases
- * before 0.3.0 do not send it, so it is all zero for them. */
+/* The part of a status report that members use to share one failover policy (docs/reference/failover.md). */
 #ifndef OC_SHARED_PROTO_FAILOVER_REPORT_H
 #define OC_SHARED_PROTO_FAILOVER_REPORT_H
 

@@ -1,6 +1,6 @@
 /* The part of a status report that explains stalls and elections. It is used only for events, logs and metrics, and no
- * decision depends on it. Releases before 0.4.0 do not send it, so it is all zero for them. The values of these enums
- * are sent to peers, so add new ones only at the end. */
+ * decision depends on it. The values of these enums are sent to peers,
+ * so add new ones only at the end. */
 #ifndef OC_SHARED_PROTO_INCIDENT_REPORT_H
 #define OC_SHARED_PROTO_INCIDENT_REPORT_H
 

@@ -31,7 +31,7 @@ struct halt {
 };
 
 /* The author of the halt of a superseded cluster, which no caller's description can equal. That halt has no kind of its
- * own, because releases before 0.6.0 must be able to read and obey it. */
+ * own, and stored logs have this text, so it must not change. */
 #define HALT_BY_SUPERSEDED "split-brain protection"
 #define SUPERSEDED_REFUSAL_TEXT                                                                                        \
     "another cluster has superseded this one, so resuming it forks the chain (see conductorctl doctor). "              \
@@ -65,7 +65,7 @@ struct order_command {
 
 /* A member's own pause state, as its status report gives it. */
 enum pause_state {
-    PAUSE_STATE_UNREPORTED, /* The member runs a release that does not report this state. */
+    PAUSE_STATE_UNREPORTED, /* There is no report, or it has a value of a later release. */
     PAUSE_STATE_INITIAL,    /* The member was neither paused nor resumed since it started. */
     PAUSE_STATE_PAUSED,     /* The member was paused by conductor_pause. */
     PAUSE_STATE_RESUMED,    /* The member was resumed by conductor_resume. */

@@ -70,7 +70,7 @@ enum fork_readiness {
     FORK_UNCONCERNED, /* The member is a witness, or no fork is upcoming. */
     FORK_READY,
     FORK_NOT_READY,
-    FORK_UNCHECKED, /* The member is unreachable or has an earlier release, or one of its clients does not tell. */
+    FORK_UNCHECKED, /* The member is unreachable, or one of its clients does not tell. */
     FORK_READINESS_COUNT
 };
 

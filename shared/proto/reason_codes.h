@@ -43,20 +43,7 @@ enum reason_code {
         REASON_COUNT
 };
 
-/* Parts of the status field `outside`, which explains why a node is not a member. The conductorctl of release 0.2.0
- * searches for these phrases, so they must not be reworded. */
-#define OUTSIDE_WAS_MEMBER "its storage is empty, but it was in a cluster"
-#define OUTSIDE_WANTED "a cluster expects it at this address"
-#define OUTSIDE_KEEPS_LOG "It keeps its log"
-#define OUTSIDE_NOT_LISTED "--raft.initial-members has no entry"
-#define OUTSIDE_LOOKS "it looks for the other members"
-#define OUTSIDE_TOO_FEW "too few initial members are there"
-#define OUTSIDE_NO_AGREEMENT "it waits until a majority of the initial members agrees"
-#define OUTSIDE_NOT_ADDED "it waits until the leader of"
-#define OUTSIDE_CATCHES_UP "it is catching up with the log"
-#define OUTSIDE_REMOVED "it was removed"
-/* The end of an error message with the code REASON_UNCONFIRMED. The conductorctl of release 0.2.0 recognizes such
- * errors by the words "may still", so they must stay. */
+/* The end of an error message with the code REASON_UNCONFIRMED, by which reason_from_text() recognizes it. */
 #define UNCONFIRMED_TEXT "It may still take effect: repeat it"
 
 struct reason {
@@ -71,9 +58,9 @@ enum reason_code reason_from_name(const char *name);
 /* Returns the code for `rc`, a negative error code of shared/base/err.h. */
 enum reason_code reason_from_rc(int rc);
 
-/* reason_from_text() infers the code of a message that arrived without one: a message from a release up to 0.2.0, an
- * error of one of the Go op-conductor's methods, or a rejection in the peer protocol. No other function may match the
- * wording of messages. `source` says whether the text is an error, or explains why a node is not a member. */
+/* reason_from_text() infers the code of a message that arrived without one: an error of one of the Go
+ * op-conductor's methods, or a refusal in the peer protocol. No other function may match the wording of messages.
+ * `source` says which of the two the text is. */
 enum reason_source { REASON_OF_ERROR, REASON_OF_MEMBERSHIP };
 enum reason_code reason_from_text(enum reason_source source, const char *text);
 

@@ -55,7 +55,7 @@ struct page_server {
 };
 
 /* Returns whether the member is a replica without a vote, on which no decision of another member may depend. A replica
- * has a vote only if an earlier release has promoted it, or if a voter was restarted as a replica. */
+ * has a vote only if a voter was restarted as a replica, or if an old release once promoted it. */
 static inline bool page_server_only_follows(const struct page_server *s)
 {
     return s->is_replica != 0 && s->suffrage != SUFFRAGE_VOTER;

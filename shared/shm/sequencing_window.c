@@ -6,7 +6,7 @@
 /* What the members' reports say together. */
 struct survey {
     uint64_t safe_number;   /* The highest derived block. */
-    struct block_id origin; /* Its L1 origin, or all zero if only members with an earlier release have that block. */
+    struct block_id origin; /* Its L1 origin, or all zero if it is unknown. */
     uint64_t unsafe_number;
     uint64_t current_l1;      /* How far the op-nodes that have that block have read L1. */
     uint64_t l1_number, l1_s; /* The highest L1 head, and its timestamp. */

@@ -19,7 +19,7 @@ static inline int64_t tls_renewal_margin_s(int64_t lifetime_s)
 }
 
 /* Returns whether the certificate is due for renewal, or has expired. The arguments are Unix times. `expire_s` is 0 if
- * there is no certificate. `renewal_s` is 0 if it is unknown, as in the status of an earlier release. */
+ * there is no certificate. `renewal_s` is 0 if it is unknown. */
 static inline bool tls_needs_renewal(int64_t expire_s, int64_t renewal_s, int64_t now_s)
 {
     return expire_s > 0 && expire_s - now_s < TLS_RENEWAL_S && now_s >= renewal_s;

@@ -65,7 +65,7 @@ struct sim {
     uint64_t max_acknowledged, acknowledged_count, changes_count;
     uint64_t fork;
     uint64_t ready_term;     /* the highest term that has had a ready leader */
-    bool omits_disk_reports; /* as an earlier release does: no node reports how slow its disk is */
+    bool omits_disk_reports; /* no node reports how slow its disk is */
     bool verbose;
 };
 

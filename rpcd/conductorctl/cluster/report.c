@@ -56,8 +56,6 @@ static cJSON *make_report(const struct ctl_request *req, struct survey *s)
     }
     collect(s, members, "conductor_status", "[]", NULL);
     collect(s, members, "conductor_events", "[null," EVENT_PAGE_LIMIT "]", "events");
-    /* Fetch the settings last, because earlier releases lack conductor_settings, and a node gets no further calls after
-     * one has failed. */
     collect(s, members, "conductor_settings", "[]", "settings");
     for (unsigned i = 0; i < s->count; i++) {
         cJSON *entry = cJSON_GetArrayItem(members, (int)i);

@@ -131,7 +131,7 @@ static bool has_veto_arrived(const struct ctl_request *req, const char *old)
         has_arrived = true;
         for (unsigned i = 0; i < s.count; i++) {
             struct conductor_status *own = survey_decode_status(&s, i);
-            /* Releases before 0.6.0 show no veto, but heed a report that says that the op-node sequences. */
+            /* A voter heeds a report that says that the op-node sequences, whether or not it shows a veto. */
             if (is_other_voter(&s, i) && !member_find(own, old)->is_sequencing)
                 has_arrived = false;
             ctl_status_free(own);

@@ -97,7 +97,8 @@ static int setup(void **state)
         f.members.members[i] = (struct member){.id = SELF + i, .role = MEMBER_VOTER};
     f.statuses[0].age_ms = 2000;
     f.statuses[0].record.late_ms = 10000;
-    f.statuses[1].record.reason = READY_UNHEALTHY;
+    f.statuses[1].record.rank_inputs.eligibility = ELIGIBILITY_NONE;
+    f.statuses[2].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
     return 0;
 }
 
@@ -167,7 +168,7 @@ static void test_only_a_ready_voter_is_a_target(void **state)
     target->age_ms = 2000; /* the supervisor there hangs as well */
     assert_int_equal(find_target(NOW), 0);
     *target = ready;
-    target->record.paused = 1;
+    target->record.rank_inputs.eligibility = ELIGIBILITY_NONE;
     assert_int_equal(find_target(NOW), 0);
     *target = ready;
     target->is_away = true;
@@ -182,7 +183,7 @@ static void test_the_target_rotates(void **state)
 {
     bool asked[4] = {false};
     (void)state;
-    f.statuses[1].record.reason = READY_OK;
+    f.statuses[1].record.rank_inputs.eligibility = ELIGIBILITY_FULL;
     for (uint64_t now = NOW; now < NOW + 3000; now += 100)
         asked[find_target(now)] = true;
     assert_true(asked[2] && asked[3] && !asked[0]);

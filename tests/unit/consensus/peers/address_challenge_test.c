@@ -4,6 +4,7 @@
 #include "frame_seal.h"
 
 #include "shared/base/clock.h"
+#include "shared/proto/reason_codes.h"
 
 #include <setjmp.h>
 #include <signal.h>
@@ -342,11 +343,11 @@ static void only_the_key_moves_a_member_and_only_one_with_a_name(void **state)
     assert_false(is_found_where_it_calls_from("127.0.0.9", true));
 }
 
-/* Release 57e24bf could hear this one, but not answer it. */
-static void a_release_without_the_proof_is_refused_by_name(void **state)
+/* The hello is that of release 0.5.0, which ends before the chain ID. */
+static void a_release_before_0_6_0_is_refused_by_name(void **state)
 {
     static struct frame_out out;
-    uint8_t frame[FRAME_HEADER_BYTES + HELLO_MIN_BYTES];
+    uint8_t frame[FRAME_HEADER_BYTES + HELLO_BYTES - sizeof(struct chain_id)];
     struct frame_hello hello;
     (void)state;
     side_open(&a, "seq-0", 1, 7, 0);
@@ -358,12 +359,14 @@ static void a_release_without_the_proof_is_refused_by_name(void **state)
     a.self.purpose = hello.purpose;
     frame_put_hello(&out, &a.self);
     memcpy(frame, out.header, FRAME_HEADER_BYTES);
-    memcpy(frame + FRAME_HEADER_BYTES, out.payload, HELLO_MIN_BYTES);
+    memcpy(frame + FRAME_HEADER_BYTES, out.payload, sizeof frame - FRAME_HEADER_BYTES);
     seal_payload(frame, sizeof frame);
     assert_int_equal(write(fd, frame, sizeof frame), sizeof frame);
     for (unsigned i = 0; i < WAIT_MS && !is_closed(fd); i++)
         run_for(1);
-    assert_non_null(strstr(peers_refusal(b.peers, a.self.raft_id), "cannot share a cluster"));
+    const char *refusal = peers_refusal(b.peers, a.self.raft_id);
+    assert_non_null(strstr(refusal, "upgrade every member to 0.6.0 first"));
+    assert_int_equal(reason_from_text(REASON_OF_MEMBERSHIP, refusal), REASON_INCOMPATIBLE_RELEASE);
     assert_int_equal(b.connected, 0);
     close(fd);
     close_listener();
@@ -384,7 +387,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_member_is_accepted_soon_after_a_start, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(a_member_is_asked_at_once_when_it_comes, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(only_the_key_moves_a_member_and_only_one_with_a_name, rig_setup, rig_teardown),
-        cmocka_unit_test_setup_teardown(a_release_without_the_proof_is_refused_by_name, rig_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(a_release_before_0_6_0_is_refused_by_name, rig_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(wrong_challenges_do_no_harm, rig_setup, rig_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -193,18 +193,23 @@ static void test_strings_without_an_end_are_refused(void **state)
     }
 }
 
-/* This is the hello of a release that has no address challenge. */
-static void test_a_hello_may_end_before_its_challenge(void **state)
+static void test_a_hello_from_before_0_6_0_only_names_its_sender(void **state)
 {
-    struct frame f;
+    /* The lengths are spelled out, because they are those that releases have sent. */
+    static const struct {
+        size_t lacks;
+        bool is_too_old;
+    } rows[] = {{0, false}, {4, false}, {5, true}, {4 + 48, true}, {4 + 48 + 4, true}, {4 + 48 + 4 + 24 + 16, true}};
     (void)state;
-    frame_encode(EX_HELLO, &wire);
-    wire.len -= sizeof(struct frame_challenge) + sizeof(struct frame_formation) + FEATURES_BYTES + CHAIN_ID_BYTES +
-                sizeof f.hello.committing_ms;
-    seal_payload(wire.data, wire.len);
-    assert_int_equal(frame_decode_one(&wire, SIZE_MAX, &f), 1);
-    assert_string_equal(f.hello.version, "v1.2.3");
-    assert_int_equal(f.hello.challenge.half[0] | f.hello.challenge.half[1], 0);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct frame f;
+        frame_encode(EX_HELLO, &wire);
+        wire.len -= rows[i].lacks;
+        seal_payload(wire.data, wire.len);
+        assert_int_equal(frame_decode_one(&wire, SIZE_MAX, &f), 1);
+        assert_string_equal(f.hello.version, "v1.2.3");
+        assert_int_equal(f.hello.is_too_old, rows[i].is_too_old);
+    }
 }
 
 /* The beginning of a snapshot, then its first chunk with one field of the header changed. */
@@ -519,7 +524,7 @@ int main(void)
         cmocka_unit_test(test_hostile_headers_are_refused),
         cmocka_unit_test(test_hostile_payloads_are_refused),
         cmocka_unit_test(test_strings_without_an_end_are_refused),
-        cmocka_unit_test(test_a_hello_may_end_before_its_challenge),
+        cmocka_unit_test(test_a_hello_from_before_0_6_0_only_names_its_sender),
         cmocka_unit_test(test_chunks_must_fit_their_snapshot),
         cmocka_unit_test(test_random_damage),
         cmocka_unit_test(a_status_report_carries_every_fact),

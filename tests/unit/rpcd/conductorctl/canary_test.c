@@ -16,8 +16,8 @@ static void only_new_blocks_that_a_follower_got_by_gossip_count(void **state)
     } rows[] = {
         {103, 103, false, true, "new blocks have arrived by gossip"},
         {104, 100, false, false, "a replay has raised the head, and its miss is not counted yet"},
-        {103, 0, false, true, "a follower with an earlier release reports only its head"},
-        {101, 0, false, false, "such a follower has only one new block"},
+        {103, 0, false, false, "every block was replayed"},
+        {101, 101, false, false, "one block may be from before the test"},
         {103, 103, true, false, "only a replica has the blocks"},
     };
     (void)state;

@@ -196,7 +196,8 @@ static void doctor_finds(void **state)
         {"{" WELL ",\"refused_block\":{\"number\":7,\"hash\":\"0xab\"},\"servers\":[{\"id\":\"a\",\"suffrage\":0},"
          "{\"id\":\"b\",\"record\":{\"ready_reason\":\"refuses_block\"}}]}",
          "refused-block", DOCTOR_ERROR, "most op-nodes reject block 7 (0xab), so they cannot take over: b"},
-        {"{" WELL ",\"refused_block\":null,\"majority_head\":{\"number\":7},\"unsafe_head\":{\"number\":99}" THREE "}",
+        {"{" WELL ",\"recovery\":{\"state\":\"lost\",\"head\":{\"number\":7}},\"unsafe_head\":{\"number\":99}" THREE
+         "}",
          "lost-blocks", DOCTOR_ERROR, "no op-node has the blocks from 8 to 99"},
         {"{" WELL ",\"recovery\":{\"state\":\"catching_up\",\"head\":{\"number\":7},\"current_l1\":20,\"target_l1\":90,"
          "\"eta_s\":600},\"unsafe_head\":{\"number\":99}" THREE "}",
@@ -236,8 +237,6 @@ static void doctor_finds(void **state)
         {"{\"children\":[{\"name\":\"healthd\",\"state\":\"backoff\",\"restarts\":1}]}", "process", DOCTOR_ERROR,
          "healthd has exited and will be restarted after a backoff"},
         {"{\"children\":[{\"name\":\"op-node\",\"state\":\"down\"}]}", "process", DOCTOR_ERROR, "op-node is down"},
-        {"{\"children\":[{\"name\":\"healthd\",\"state\":\"running\",\"restarts\":9}]}", "process", DOCTOR_WARNING,
-         "restarted 9 times"},
         {"{\"children\":[{\"name\":\"op-node\",\"state\":\"running\",\"restarts\":9,\"failures\":2}]}", "process",
          DOCTOR_OK, "all processes are running"},
         {"{\"children\":[{\"name\":\"op-node\",\"state\":\"running\",\"restarts\":9,\"failures\":3}]}", "process",

@@ -134,9 +134,6 @@ static void a_missing_endpoint_is_only_advice(void **state)
     expect_part(report.findings[0].advice, "--l1.rpc");
     assert_string_equal(report.findings[0].fix, "");
     assert_int_equal(doctor_exit_code(doctor_worst(&report)), CTL_OK);
-    a->report.facts.endpoint_state = L1_ENDPOINT_OK;
-    c->level = 2; /* it cannot tell */
-    expect_findings(0);
 }
 
 static void a_useless_endpoint_is_named(void **state)
@@ -157,14 +154,18 @@ static void a_useless_endpoint_is_named(void **state)
 static void an_endpoint_is_stuck_behind_fresh_reports_of_this_chain(void **state)
 {
     (void)state;
-    a->report.facts.endpoint.head.number = 495;
+    b->report.endpoint.head_timestamp = c->report.endpoint.head_timestamp = 1000;
+    a->report.facts.endpoint.head.number = 498;
+    a->report.endpoint.head_timestamp = 1000 - 2 * L1_SLOT_S;
     expect_findings(0);
     a->report.facts.endpoint.head.number = 494;
+    a->report.endpoint.head_timestamp = 1000 - 6 * L1_SLOT_S;
     expect_one("l1-endpoint", DOCTOR_WARNING, "of a is stuck at block 494, 6 behind");
     expect_part(metrics, "\nop_conductor_l1_endpoint_lag_blocks 6\n");
     b->report_age_ms = c->report_age_ms = 4000;
     expect_findings(0);
     a->report.facts.node_l1.head.number = 500;
+    a->report.rank_inputs.l1_timestamp = 1000;
     expect_one("l1-endpoint", DOCTOR_WARNING, "6 behind");
     a->report.endpoint.head_timestamp = 1000; /* a fast L1 */
     a->report.rank_inputs.l1_timestamp = 1006;

@@ -318,27 +318,47 @@ static void a_fork_is_not_blamed_on_l1(void **state)
     expect(FORKED("{'first':4,'last':6}"), "ready branch", "invalid blocks or an L1 reorg");
 }
 
+static void a_release_before_0_6_0_is_the_first_finding(void **state)
+{
+#define REFUSED(id)                                                                                                    \
+    "{'id':'" id "','suffrage':0,'connected':false,'refusal':'x','refusal_reason':'incompatible_release'}"
+#define RUNS(id, version) VOTER(id, ",'version':'" version "'", "'ready_reason':'ready'")
+    (void)state;
+    /* This node was upgraded too early. */
+    expect("{'node':'a','role':'follower','health_reason':'ok'," SERVERS(READY("a"), REFUSED("b"), REFUSED("c")) "}",
+           "version version leader quorum contact contact",
+           "b runs a release before 0.6.0, so this node refuses its connections; upgrade every member to 0.6.0 first. "
+           "If a node already has a later release, install 0.6.0 there, and keep its storage");
+    /* A node with 0.6.0 still accepts such a member. */
+    expect("{" WELL SERVERS(READY("a"), SEQUENCING("b", "ready"), RUNS("c", "v0.5.0+1f442c2")) "}", "version",
+           "c runs v0.5.0+1f442c2, so the cluster must pass through 0.6.0");
+    expect("{" WELL SERVERS(RUNS("a", "v0.6.0"), SEQUENCING("b", "ready"), RUNS("c", "v0.10.0")) "}", "", "");
+    /* Nothing else is concluded from an old status. */
+    expect("{'version':'v0.5.0'," OLD SERVERS(READY("a"), SILENT("b"), SILENT("c")) "}", "version",
+           "this node runs v0.5.0, so the cluster must pass through 0.6.0");
+}
+
 static void each_wait_outside_has_its_step(void **state)
 {
     static const char *const rows[][2] = {
-        {OUTSIDE_WAS_MEMBER, "delete that file"},
-        {OUTSIDE_WANTED, "--raft.auto-rejoin=false"},
-        {OUTSIDE_KEEPS_LOG, "move its storage directory away"},
-        {OUTSIDE_NOT_LISTED, "--consensus.advertised"},
-        {OUTSIDE_LOOKS, "resolve"},
-        {OUTSIDE_TOO_FEW ". b: different clusters", "start the other initial members"},
-        {OUTSIDE_NO_AGREEMENT, "NAME.joined"},
-        {OUTSIDE_NOT_ADDED, "restart this conductor"},
-        {OUTSIDE_CATCHES_UP, "it gets its vote"},
-        {OUTSIDE_REMOVED, "to add it again"},
-        {"they belong to different clusters", "move its storage directory away"},
-        {"they cannot share a cluster", "the same release"},
-        {"something new", "look at conductorctl status"},
+        {"storage_lost", "delete that file"},
+        {"awaiting_rejoin", "--raft.auto-rejoin=false"},
+        {"cluster_lost", "move its storage directory away"},
+        {"not_listed", "--consensus.advertised"},
+        {"discovering", "resolve"},
+        {"too_few_members", "start the other initial members"},
+        {"awaiting_bootstrap", "NAME.joined"},
+        {"awaiting_join", "restart this conductor"},
+        {"catching_up", "it gets its vote"},
+        {"removed", "to add it again"},
+        {"other_cluster", "move its storage directory away"},
+        {"incompatible_release", "to 0.6.0 first"},
+        {"something_new", "look at conductorctl status"},
     };
     char json[512];
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        snprintf(json, sizeof json, "{'health_reason':'unsafe_lag','outside':'%s'}", rows[i][0]);
+        snprintf(json, sizeof json, "{'health_reason':'unsafe_lag','outside':'why','outside_reason':'%s'}", rows[i][0]);
         expect(json, "health member", rows[i][1]);
     }
     expect("{'health_reason':'ok','servers':[]}", "cluster", "NAME.joined");
@@ -427,6 +447,7 @@ int main(void)
         cmocka_unit_test(a_fork_is_not_blamed_on_l1),
         cmocka_unit_test(the_cause_comes_first),
         cmocka_unit_test(each_wait_outside_has_its_step),
+        cmocka_unit_test(a_release_before_0_6_0_is_the_first_finding),
         cmocka_unit_test(differing_settings_are_advice),
         cmocka_unit_test(secrets_are_compared),
         cmocka_unit_test(advice_has_its_own_label),

@@ -32,6 +32,7 @@ static void make_cluster(struct page_consensus *c)
         snprintf(c->servers[i].id, sizeof c->servers[i].id, "%s", names[i]);
         snprintf(c->servers[i].addr, sizeof c->servers[i].addr, "10.0.0.%u:50050", i + 1);
         c->servers[i].report.unsafe_head.number = 99;
+        c->servers[i].report.facts.endpoint_state = L1_ENDPOINT_OK;
         c->servers[i].is_connected = 1;
     }
     c->servers[0].report.sequencing = 1;

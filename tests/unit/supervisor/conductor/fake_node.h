@@ -88,7 +88,7 @@ void fake_health(struct fake_node *f, bool healthy, enum node_tristate active);
 void fake_lag(struct fake_node *f);
 /* Sets the head on consensus's page. */
 void fake_set_head(struct fake_node *f, uint64_t number);
-/* The server's status report has no rank inputs, as in an earlier release, so `reason` sets its eligibility. */
+/* Unless the test sets the server's eligibility, fake_publish derives it from `reason`. */
 struct page_server *fake_add_server(struct fake_node *f, const char *id, enum ready_reason reason);
 void fake_publish(struct fake_node *f);
 /* An op-node whose heads differ from the consensus head. It is healthy, unless more.failing says otherwise. */

@@ -99,7 +99,6 @@ static void a_repair_gives_no_precedence(void **state)
     (void)state;
     report_attempt(B, ATTEMPT_NONE, 2);
     report_attempt(C, ATTEMPT_NONE, 1);
-    report_of(B)->attempt.repair = 3; /* Release 0.4.0 claims the next attempt with this value. */
     (void)ms_until_transfer(0);
     expect_target("c");
 }
