@@ -92,10 +92,10 @@ def test_access_list(clusters):
         wait_all_fields(c)
 
 
-def hold_level(clusters, holder_bin, **env):
-    """One member keeps the cluster below level 5 until it restarts with these programs and without `env`."""
+def test_held_level(clusters):
+    """One member keeps the cluster below level 5 until it restarts without --raft.max-level."""
     def prepare(c):
-        c.nodes[2].preloaded = types.SimpleNamespace(bin_dir=holder_bin, env=env)
+        c.nodes[2].preloaded = types.SimpleNamespace(bin_dir=clusters.bin_dir, env={"OP_CONDUCTOR_RAFT_MAX_LEVEL": "4"})
 
     with forked_chain(clusters, 30_000, prepare) as c:
         first, holder = c.nodes[0], c.nodes[2]
@@ -114,10 +114,6 @@ def hold_level(clusters, holder_bin, **env):
         holder.preloaded = None
         holder.start(sim_extra=holder.proxy_flags)
         wait_all_fields(c)
-
-
-def test_held_level(clusters):
-    hold_level(clusters, clusters.bin_dir, OP_CONDUCTOR_RAFT_MAX_LEVEL="4")
 
 
 def asked(node, method):

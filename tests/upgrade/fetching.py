@@ -2,7 +2,7 @@
 import shutil
 
 from releases import cl, use
-from two_sequencers import NEW, staged
+from staging import NEW, staged
 
 SHORT_LOG = ["--raft.snapshot-threshold=8", "--raft.trailing-logs=4", "--raft.window-payloads=4"]
 

@@ -1,6 +1,6 @@
 """A play of `run`. 0.6.0 knows nothing of op-batcher, but must neither disturb it nor lose the order that stops it."""
 from releases import cl, use
-from two_sequencers import NEW, staged
+from staging import NEW, staged
 
 
 def op_batcher_runs_beside_the_old_release(old):

@@ -1,7 +1,7 @@
 """Plays of `run` for settings that 0.6.0 accepted. The first upgraded node must show the refusal, while the chain
 continues."""
 from releases import cl, run, use, wait_ready
-from two_sequencers import NEW, scene, staged, upgrade_beside_a_stray_node
+from staging import NEW, scene, staged
 
 
 def first_upgraded_node_refuses_an_open_port(old):
@@ -81,5 +81,4 @@ def a_halt_spans_an_upgrade_and_a_rollback(old):
 
 PLAYS = (a_halt_spans_an_upgrade_and_a_rollback,
          first_upgraded_node_refuses_an_open_port,
-         first_upgraded_node_refuses_an_unmanaged_kona_node,
-         upgrade_beside_a_stray_node)
+         first_upgraded_node_refuses_an_unmanaged_kona_node)

@@ -126,27 +126,22 @@ def record(release, old_bin, clusters):
             node.stop()
             node.start(extra=["--raft.snapshot-threshold=10000"])
             c.wait_blocks(8, 30)
-        if release.level >= 2:
-            c.reorg_l1(3)
-            cl.wait_for(lambda: all("Gave up blocks" in n.log_text() for n in c.nodes), 60, "a rewind")
+        c.reorg_l1(3)
+        cl.wait_for(lambda: all("Gave up blocks" in n.log_text() for n in c.nodes), 60, "a rewind")
         c.wait_blocks(8, 60)
         leader = c.wait_sequencer()
         for node in c.nodes:
             node.call("conductor_pause")
         leader.node_call("admin_stopSequencer")
-        if release.level >= 5:
-            commit_record_v2(leader)
+        commit_record_v2(leader)
         cl.wait_for(lambda: len({json.dumps(knowledge(n)) for n in c.nodes}) == 1, 20, "all to agree")
         told = {"knowledge": knowledge(leader), "events": {n.name: events(n) for n in c.nodes}}
         (c.dir / "told.json").write_text(json.dumps(told))
         c.nodes[0].stop()
         c.nodes[1].stop()
         c.nodes[2].kill_tree()
-        names = ["told.json", *(f"{n.name}/raft" for n in c.nodes)]
-        if "\n  backup " in run(old_bin / "conductorctl", "--help").stdout:
-            assert run(old_bin / "conductorctl", "backup", storage(c.nodes[0]), c.dir / "backup").returncode == 0
-            names.append("backup")
-        pack(archive_of(release), c.dir, names)
+        assert run(old_bin / "conductorctl", "backup", storage(c.nodes[0]), c.dir / "backup").returncode == 0
+        pack(archive_of(release), c.dir, ["told.json", *(f"{n.name}/raft" for n in c.nodes), "backup"])
 
 
 def start(*nodes):

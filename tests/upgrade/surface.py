@@ -1,8 +1,8 @@
-"""Checks that all that a release has offered is still there.
+"""Checks that all that the previous release has offered is still there.
 
-surface.txt lists flags, commands, methods, JSON fields, routes, metrics and alerts, one fact on each line. It may
-only grow: `run --record` adds to it. A fact that had to go stays as "withdrawn FACT # why", and is a step in
-docs/upgrading.md.
+surface.txt lists flags, commands, methods, JSON fields, routes, metrics and alerts, one fact on each line, and
+`run --record` adds to it. The promise covers what the previous release has documented, and not what only older
+programs need. A fact that has to go stays as "withdrawn FACT # why", and needs an upgrade step in the changelog.
 """
 import contextlib
 import http.client
@@ -57,20 +57,13 @@ def text_fields(text):
 
 
 def commands_and_options(ctl):
-    """Releases up to 0.5.0 list the options in the general help, and later ones in the help of each command."""
-    text = run(ctl, "--help").stdout
-    is_old = "Commands:\n" in text
-    listing = text.partition("Commands:\n")[2].partition("\n\n")[0] if is_old else text
-    commands = re.findall(r"^  ([a-z][a-z-]+(?: [a-z-]+(?= ))?)", listing, re.M)
-    rows = re.findall(r"^  (-\S+)(?: \S+)? +([a-z, -]+?): (.*)", text.partition("some commands:")[2], re.M)
-    for name in [] if is_old else commands:
+    commands = re.findall(r"^  ([a-z][a-z-]+(?: [a-z-]+(?= ))?)", run(ctl, "--help").stdout, re.M)
+    facts = {f"command {name}" for name in commands}
+    for name in commands:
         own = run(ctl, "help", *name.split()).stdout.partition("\nOptions:\n")[2].partition("\n\n")[0]
         own = re.sub(r"\n   +", " ", own)
-        rows += [(option, name, words) for option, words in re.findall(r"^  (-\S+)(.*)", own, re.M)]
-    facts = {f"command {name}" for name in commands}
-    for option, names, words in rows:
-        spellings = (option, *re.findall(r"also (-\w)\)", words))
-        facts |= {f"option {spelling} of {name}" for spelling in spellings for name in names.split(", ")}
+        for option, words in re.findall(r"^  (-\S+)(.*)", own, re.M):
+            facts |= {f"option {spelling} of {name}" for spelling in (option, *re.findall(r"also (-\w)\)", words))}
     return facts
 
 
@@ -154,8 +147,7 @@ def start(node, extra=(), **options):
 def observe(tree, bin_dir, clusters, wanted=frozenset()):
     """All facts of these programs. Asks again while wanted ones are missing: a field may be null for a moment."""
     facts = declared(tree, bin_dir)
-    has_relay = "flag --websocket.server-addr optional" in facts
-    with clusters.unstarted(block_time_ms=500, payload_bytes=2000, flashblocks=has_relay) as c:
+    with clusters.unstarted(block_time_ms=500, payload_bytes=2000, flashblocks=True) as c:
         for node, port in zip(c.nodes, cl.free_ports(3)):
             node.metrics_port = port
             use(node, bin_dir)
