@@ -4,12 +4,8 @@
 #define OC_RPCD_FINDINGS_FINDINGS_H
 
 #include "rpcd/status_reader/conductor_status.h"
-<<<<<<< HEAD
-#include "shared/base/manual.h"
-#include "shared/proto/oldest_release.h"
-=======
 #include "shared/base/manual_path.h"
->>>>>>> main
+#include "shared/proto/oldest_release.h"
 
 #define DOCTOR_FINDINGS_MAX 512
 #define DOCTOR_TEXT_SIZE 896
