@@ -26,6 +26,7 @@ NOT_OURS = {"ip_local_reserved_ports", "module_verb_noun", "op_conductor_mon_err
             "rollup.disabletxpoolgossip", "rollup.txpool.trusted-peers-only", "rollup.sequencerhttp", "rollup.sequencer",
             "signer.tls.ca", "signer.tls.cert", "signer.tls.key", "rollup.interop-http", "safedb.path",
             "conductor.rpc-timeout"}
+REMOVED = {"op_conductor_old_member_advances"}  # The changelog says that these are gone.
 INDEXES = ("README.md", "docs/reference/README.md", "docs/internals/README.md")
 README_MAX_WORDS = 950
 MANUAL_MAX_WORDS = 88_000  # of README.md and docs/, as `wc -w` counts them
@@ -174,7 +175,7 @@ def main():
     others = "\n".join((ROOT / p).read_text(encoding="utf-8", errors="replace") for p in paths
                        if (ROOT / p).is_file() and not p.endswith((".md", ".png")))
     tests = catalog.list_ctest(ROOT / "build/asan") + catalog.list_pytest()
-    names = NOT_OURS | set(FLAG_OR_NAME.findall(others + " ".join([*paths, *map(str, tests)])))
+    names = NOT_OURS | REMOVED | set(FLAG_OR_NAME.findall(others + " ".join([*paths, *map(str, tests)])))
     completion = (ROOT / "packaging/completion/_conductorctl").read_text(encoding="utf-8")
     commands = re.search(r"1:command:\(([^)]*)\)", completion).group(1).split()
     alerts = (ROOT / "packaging/prometheus/op-conductor-alerts.yml").read_text(encoding="utf-8")
