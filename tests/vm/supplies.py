@@ -132,10 +132,9 @@ class Supplies:
     @functools.cached_property
     def debs(self):
         """Builds the package, a newer one, and the captured workers, in a system with only what install-deps names."""
-        builder = self.layer("builder", self.with_libraries, "/root/install-deps --package",
-                             (roots.ROOT / "packaging/install-deps", "install-deps"))
-
         def make(result):
+            builder = self.layer("builder", self.with_libraries, "/root/install-deps --package",
+                                 (roots.ROOT / "packaging/install-deps", "install-deps"))
             with roots.overlay(result.parent, builder) as root:
                 roots.copy_checkout(root / "root/checkout")
                 roots.enter(root, ["sh", "-ec", "cd /root/checkout; packaging/package /root/result/first; "
