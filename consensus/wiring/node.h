@@ -76,6 +76,7 @@ struct node {
 
     /* Written by status_report.c. */
     struct commit_times commit_times;
+    uint64_t commit_index_before_leading;
     struct disk_fill disk_fill;
 
     /* Written by publish_status.c. */

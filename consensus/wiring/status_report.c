@@ -36,15 +36,18 @@ static void add_failed_commit(const struct node *n, struct msg_status_report *re
 }
 
 /* A leader knows no match index until the member accepts something in its term. That may take minutes if the member
- * first needs a snapshot, so its own report stands in until then. */
-static uint64_t find_stored_index(const struct core *core, uint64_t id, uint64_t now_ms)
+ * first needs a snapshot, so its own report stands in until then. But a member that has restarted applies nothing of
+ * its stored log before it hears a leader. Until it answers, it is therefore only known to lack this term's commits. */
+static uint64_t find_stored_index(const struct node *n, uint64_t id, uint64_t now_ms)
 {
+    const struct core *core = &n->core;
     const uint64_t match_index = driver_match_index(core->driver, id);
     struct msg_status_report report;
     uint64_t age_ms;
-    if (match_index == 0 && peers_get_status_report(core->peers, id, now_ms, &report, &age_ms))
-        return report.applied_index;
-    return match_index;
+    if (match_index != 0 || !peers_get_status_report(core->peers, id, now_ms, &report, &age_ms))
+        return match_index;
+    return driver_is_followed_by(core->driver, id) ? report.applied_index
+                                                   : max_u64(report.applied_index, n->commit_index_before_leading);
 }
 
 static void add_replication(struct node *n, uint64_t now_ms, struct msg_status_report *report)
@@ -52,13 +55,15 @@ static void add_replication(struct node *n, uint64_t now_ms, struct msg_status_r
     const struct driver_view view = core_view(&n->core);
     log_lag_note_commit(&n->commit_times, view.commit_index, now_ms);
     report->replication.slow_commits = slow_commits_report(&n->commits.slow, now_ms);
-    if (view.state != RAFT_ROLE_LEADER)
+    if (view.state != RAFT_ROLE_LEADER) {
+        n->commit_index_before_leading = view.commit_index;
         return;
+    }
     for (unsigned i = 0; i < view.membership->count; i++) {
         const uint64_t id = view.membership->members[i].id;
         if (id == n->core.raft_id)
             continue;
-        const uint64_t lag_ms = log_lag_find_ms(&n->commit_times, find_stored_index(&n->core, id, now_ms), now_ms);
+        const uint64_t lag_ms = log_lag_find_ms(&n->commit_times, find_stored_index(n, id, now_ms), now_ms);
         report->replication.members[i] = (struct member_replication){
             .id = id, .lag_ms = (uint32_t)min_u64(lag_ms, UINT32_MAX), .link = peers_link_quality(n->core.peers, id)};
     }

@@ -75,3 +75,30 @@ def a_voter_whose_log_lags_remains_a_failover_target(s):
         network.heal()
         assert s.c.wait_sequencer(60) is far
         s.wait_moving(2)
+
+
+@scenario(form=False)
+def a_restart_is_no_log_lag(s):
+    """A voter has the whole log, but has heard no leader since its restart. A new leader awaits its first answer."""
+    lead, follower, far = s.c.nodes
+    with contextlib.closing(links.ProxyLinks(s.c, cl.free_ports(3))) as network:
+        s.begin()
+        lead.ctl("transfer", lead.name)
+        s.wait_moving(25)
+        lead.ctl("halt", "--yes")
+        since_ms = wall_ms()
+
+        def seen_by(node):
+            return next(member for member in node.status()["servers"] if member["id"] == far.name)
+
+        far.stop()
+        network.set(lead.name, far.name, blocked=True)
+        s.start(far)
+        cl.wait_for(lambda: (seen_by(follower)["record"] or {}).get("applied_index", 25) < 25, 10, "its first report")
+        network.set(follower.name, far.name, blocked=True)
+        lead.ctl("transfer", follower.name)
+        lag_ms = cl.wait_for(lambda: follower.status()["role"] == "leader" and seen_by(follower)["log_lag_ms"], 10,
+                             "the new leader's first entry to count as missing")
+        assert lag_ms <= wall_ms() - since_ms + 1000, "entries from before the restart count as missing"
+        network.heal()
+        s.c.stop()
