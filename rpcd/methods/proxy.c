@@ -1,5 +1,6 @@
 /* Proxies methods to op-node or the execution client, without changing parameters or results. Most of these methods are
  * served only while this node leads, or to its managed op-batcher. */
+#include "rpcd/commit/leader_answer.h"
 #include "rpcd/core/channels.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/methods/methods.h"
@@ -105,6 +106,18 @@ static bool stands_in_for_sequencer(const struct status *s)
     return status_read_consensus(s, &consensus) && batcher_access_stands_in(&consensus, s->config->server_id);
 }
 
+/* A replica leads after force-new-cluster, but denies that so that no client takes it for the sequencer. adopt-head
+ * must still read its blocks, which attracts no client. */
+static bool asks_leading_replica_for_block(const struct rpc_call *call)
+{
+    const struct status *s = &call->app->status;
+    struct page_consensus consensus;
+    struct page_supervisor supervisor;
+    return call->msg.method->id == METHOD_BLOCK_BY_NUMBER && status_read_supervisor(s, &supervisor) &&
+           supervisor.is_replica != 0 && status_read_consensus(s, &consensus) &&
+           leader_answer_has_lease(&consensus, clock_mono_ms());
+}
+
 /* A halt does not end when consensus hangs or restarts, so the age of its page does not matter. */
 static bool asks_for_withheld_block(const struct rpc_call *call)
 {
@@ -145,7 +158,8 @@ static const char *find_refusal(const struct rpc_call *call)
     if (call->msg.method->access != ACCESS_READ)
         return NULL;
     const bool is_managed = rpc_call_caller(call)->is_managed_batcher;
-    if (!is_managed && !status_answers_leader(s) && !stands_in_for_sequencer(s))
+    if (!is_managed && !status_answers_leader(s) && !stands_in_for_sequencer(s) &&
+        !asks_leading_replica_for_block(call))
         return not_leader;
     if (asks_for_withheld_block(call))
         return withheld;

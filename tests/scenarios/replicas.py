@@ -338,6 +338,28 @@ def a_new_cluster_is_forced_from_a_replica(s):
 
 
 @pytest.mark.block_times()
+@scenario(**with_replica(sim=()))
+def a_forced_replica_adopts_the_head_of_its_op_node(s):
+    """Its op-node is ahead of its log, as in step 5 of docs/emergencies.md#permanent-quorum-loss. No block is lost, so
+    adopt-head needs no --force. The replica still denies that it leads."""
+    lead, replica = begin(s)
+    replica.stop()
+    s.wait_moving(5)
+    lead.ctl("halt", "--yes")
+    newest = lead.node_call("optimism_syncStatus")["unsafe_l2"]
+    replica.ctl("force-new-cluster", str(replica.raft_dir / replica.name), "--yes")
+    s.start(replica)
+    cl.wait_for(lambda: (now := replica.try_status()) and now["leader_ready"]
+                and (now["node_head"] or {}).get("hash") == newest["hash"], 20, "its op-node to get the newest block")
+    for node in s.others(replica):
+        node.kill_tree()
+    replica.ctl("adopt-head", str(newest["number"]), newest["hash"], "--yes")
+    assert not replica.call("conductor_leader")
+    with pytest.raises(cl.RpcError, match="non-leader"):
+        replica.call("admin_sequencerActive")
+
+
+@pytest.mark.block_times()
 @scenario(**with_replica(engine_rpc=True, block_time_ms=2000))
 def a_replica_lets_gossip_bring_a_block_that_is_too_large_to_post(s):
     """Its replay would go through the Engine API, and restart op-node."""
