@@ -1,11 +1,11 @@
 #include "healthd/healthd.h"
 
 #include "healthd/batcher/account_watch.h"
-#include "healthd/batcher/batcher_calls.h"
+#include "healthd/batcher/batcher_admin_calls.h"
 #include "healthd/checks/engine_probe.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/commands/op_node_commands.h"
-#include "healthd/l1/l1_watch.h"
+#include "healthd/l1/l1_origin_check.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/log_repeat.h"

@@ -34,7 +34,7 @@ target_link_libraries(op-conductor-rpcd PRIVATE oc_rpcd oc_sandbox)
 install(TARGETS op-conductor-rpcd DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 
 # The flashblocks relay shares status.c with rpcd, so that both read leadership in the same way.
-add_executable(op-conductor-relay relay/gate.c relay/main.c relay/relay.c status/status.c)
+add_executable(op-conductor-relay relay/flashblocks_gate.c relay/main.c relay/flashblocks_relay.c status/status.c)
 target_link_libraries(op-conductor-relay PRIVATE oc_rpcd_commit oc_outbound oc_websocket oc_loop oc_sandbox)
 install(TARGETS op-conductor-relay DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/op-conductor)
 

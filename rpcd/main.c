@@ -1,6 +1,6 @@
 /* op-conductor-rpcd: the JSON-RPC and metrics server of a conductor. */
-#include "rpcd/core/budgets.h"
 #include "rpcd/core/channels.h"
+#include "rpcd/core/memory_and_fd_budgets.h"
 #include "rpcd/core/rpcd.h"
 #include "rpcd/history_copies/copier.h"
 #include "rpcd/http/http_servers.h"
@@ -31,7 +31,7 @@
 
 /* Makes malloc return large allocations to the kernel when they are freed. By default, once glibc has freed an
  * allocation of up to 32 MiB, it serves that size from the heap and keeps the pages. Many clients that each send part
- * of a large body would then leave far more memory resident than budgets.h allows. */
+ * of a large body would then leave far more memory resident than memory_and_fd_budgets.h allows. */
 static void return_large_blocks_at_once(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);

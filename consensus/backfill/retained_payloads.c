@@ -2,7 +2,7 @@
 
 #include "consensus/backfill/backfill.h"
 #include "consensus/core/core.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/rewind/rewind.h"
 #include "consensus/rules/payload_copies.h"
 #include "shared/base/err.h"

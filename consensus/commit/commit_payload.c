@@ -2,7 +2,7 @@
 
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/rewind/move_head.h"
 #include "consensus/rewind/rewind.h"
 #include "consensus/rules/quorum_clock.h"

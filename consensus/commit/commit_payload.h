@@ -34,8 +34,8 @@
 #define OC_CONSENSUS_COMMIT_COMMIT_PAYLOAD_H
 
 #include "consensus/core/log_wait.h"
+#include "consensus/rules/accept_or_reject_commit.h"
 #include "consensus/rules/slow_commits.h"
-#include "consensus/rules/validate_payload.h"
 #include "consensus/shadow/switch_control.h"
 #include "shared/ipc/chan.h"
 #include "shared/ipc/ring.h"

@@ -89,8 +89,8 @@ uint64_t core_known_height(const struct core *core);
 const struct chain_id *core_known_chain(const struct core *core);
 /* Whether this server has a block, in the log or in the state machine. */
 bool core_has_blocks(const struct core *core);
-/* Returns the feature level that the cluster may use (level.h): the lowest that a member announces, or the level of the
- * entries already applied if that is higher. */
+/* Returns the feature level that the cluster may use (feature_level.h): the lowest that a member announces, or the
+ * level of the entries already applied if that is higher. */
 unsigned core_level(const struct core *core);
 /* Writes which member keeps the cluster below feature level `level`, and what to do about it. */
 void core_explain_level(const struct core *core, unsigned level, char ret_text[TEXT_SIZE]);

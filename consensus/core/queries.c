@@ -1,7 +1,7 @@
 /* Implements the queries in core.h about this server's Raft role, its log, the membership and the feature level. */
 #include "consensus/core/core.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/entries/identity.h"
-#include "consensus/entries/level.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"

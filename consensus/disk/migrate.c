@@ -2,7 +2,7 @@
  * upgrade may skip releases. Each migration writes the identity file last, so that the next start repeats an
  * interrupted one. */
 #include "consensus/disk/storage_internal.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/err.h"
 
 /* Migrates format 1 to format 2 by adding the `end` file, which records where the log ends. Format 1 does not store

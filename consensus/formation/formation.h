@@ -7,8 +7,8 @@
  *   A cluster that force-new-cluster has made keeps trying to reach its former members until it has committed a block.
  * - Repair (repair.h). The leader adds the listed servers, readmits members that have lost their storage, finishes
  *   interrupted promotions, and removes optional members that are gone.
- * - Replacement (replacement.h). With --raft.replace-voter-after, the leader promotes a non-voter in place of a voter
- *   that stays unreachable or lagging.
+ * - Replacement (voter_replacement.h). With --raft.replace-voter-after, the leader promotes a non-voter in place of a
+ * voter that stays unreachable or lagging.
  *
  * Forming or discarding a cluster, and adding a server, need the answers to this server's own probes of addresses from
  * its settings or from the Raft configuration (prober.h). An incoming probe merely prompts the leader to probe back.

@@ -1,9 +1,9 @@
-/* Tracks which members are in sync, and starts the replacement of a failed voter that replacement.h chooses. */
+/* Tracks which members are in sync, and starts the replacement of a failed voter that voter_replacement.h chooses. */
 #include "consensus/core/core.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/formation/formation.h"
 #include "consensus/formation/repair.h"
-#include "consensus/formation/replacement.h"
+#include "consensus/formation/voter_replacement.h"
 #include "consensus/membership/member_changes.h"
 #include "shared/base/time_limits.h"
 

@@ -2,7 +2,7 @@
 
 #include "consensus/disk/inode_file.h"
 #include "consensus/disk/retention/eviction_note.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/offline/read_records.h"
 #include "shared/base/min_max.h"
 

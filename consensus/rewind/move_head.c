@@ -2,7 +2,7 @@
 
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/rewind/evidence_query.h"
 #include "consensus/rewind/report_move.h"
 #include "consensus/rewind/rewind.h"

@@ -1,7 +1,7 @@
 #include "consensus/rewind/update_advice.h"
 
 #include "consensus/core/core.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/rewind/rewind.h"
 #include "shared/base/log.h"
 #include "shared/base/log_repeat.h"

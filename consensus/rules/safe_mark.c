@@ -1,6 +1,6 @@
 #include "consensus/rules/safe_mark.h"
 
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 

@@ -2,7 +2,7 @@
 
 #include "consensus/core/core.h"
 #include "consensus/core/leader_view.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/rules/shadow_switch.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"

@@ -1,6 +1,6 @@
 #include "consensus/state/block_index_internal.h"
 
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"
 

@@ -60,7 +60,7 @@ void block_index_prune_below(struct block_index *index, uint64_t number);
 
 /* The pointers that the following functions return are valid until the index changes. */
 const struct chain_id *block_index_chain_id(const struct block_index *index);
-/* Returns the highest feature level of any applied entry (level.h). Every member must support that level. */
+/* Returns the highest feature level of any applied entry (feature_level.h). Every member must support that level. */
 unsigned block_index_level(const struct block_index *index);
 const struct block_id *block_index_head(const struct block_index *index);          /* NULL if the index is empty. */
 uint64_t block_index_first(const struct block_index *index);                       /* The oldest indexed block. */

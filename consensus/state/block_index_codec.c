@@ -3,7 +3,7 @@
  * adopted ranges. All integers are little-endian. The part has no checksum of its own, because the snapshot has one. */
 #include "consensus/state/block_index_internal.h"
 
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"
 

@@ -1,5 +1,5 @@
 #include "consensus/state/proposal.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"
 

@@ -48,7 +48,7 @@ static inline bool proposal_is_orders(unsigned kind)
 /* Returns the kind with the lowest feature level that can hold these orders. */
 enum proposal_kind proposal_kind_of_orders(const struct orders *orders);
 
-/* Returns the feature level that all members must support before this kind is proposed (level.h). */
+/* Returns the feature level that all members must support before this kind is proposed (feature_level.h). */
 unsigned proposal_kind_level(enum proposal_kind kind);
 
 struct proposal {

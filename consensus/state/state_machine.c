@@ -1,6 +1,6 @@
 #include "consensus/state/state_machine.h"
 
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 
 #include <endian.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
  */
 #include "consensus/state/state_snapshot.h"
 
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"
 #include "shared/base/min_max.h"

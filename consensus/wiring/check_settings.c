@@ -1,8 +1,8 @@
 #include "consensus/wiring/check_settings.h"
 
 #include "consensus/certificates/load_certificates.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/entries/identity.h"
-#include "consensus/entries/level.h"
 #include "shared/base/err.h"
 #include "shared/base/host_port.h"
 #include "shared/base/log.h"

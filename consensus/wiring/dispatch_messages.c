@@ -3,7 +3,7 @@
 #include "consensus/calls/forward_calls.h"
 #include "consensus/certificates/load_certificates.h"
 #include "consensus/disk/event_file.h"
-#include "consensus/halt/guard_orders.h"
+#include "consensus/halt/refuse_unsafe_orders.h"
 #include "consensus/rewind/adopt_head.h"
 #include "consensus/rewind/cost_request.h"
 #include "consensus/rewind/evidence_query.h"

@@ -3,7 +3,7 @@
 #include "consensus/wiring/node.h"
 
 #include "consensus/core/leader_view.h"
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/formation/manual_bootstrap.h"
 #include "consensus/rewind/move_head.h"
 #include "consensus/rewind/report_move.h"

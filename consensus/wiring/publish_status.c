@@ -1,8 +1,8 @@
 #include "consensus/wiring/publish_status.h"
 
 #include "consensus/core/replication.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/entries/identity.h"
-#include "consensus/entries/level.h"
 #include "consensus/wiring/node.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"

@@ -2,7 +2,7 @@
 #include "shared/base/min_max.h"
 
 #include "shared/base/time_limits.h"
-#include "shared/proto/health_text.h"
+#include "shared/proto/go_health_labels.h"
 
 #include <stdarg.h>
 #include <stdio.h>

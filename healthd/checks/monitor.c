@@ -5,7 +5,7 @@
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
-#include "shared/proto/health_text.h"
+#include "shared/proto/go_health_labels.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,13 +2,13 @@
 #ifndef OC_HEALTHD_CHECKS_MONITOR_INTERNAL_H
 #define OC_HEALTHD_CHECKS_MONITOR_INTERNAL_H
 
-#include "healthd/checks/client_watch.h"
-#include "healthd/checks/el_watch.h"
 #include "healthd/checks/empty_blocks_watch.h"
+#include "healthd/checks/execution_client_hang.h"
 #include "healthd/checks/first_reset.h"
 #include "healthd/checks/lost_blocks.h"
 #include "healthd/checks/monitor.h"
-#include "healthd/checks/node_facts.h"
+#include "healthd/checks/op_node_faults.h"
+#include "healthd/checks/reorg_evidence.h"
 #include "healthd/checks/schedule_watch.h"
 #include "healthd/l1/l1_pace.h"
 

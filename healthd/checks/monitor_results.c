@@ -108,7 +108,7 @@ static void apply_sequencer_state(struct monitor *m, const struct round_facts *f
 
 /* Returns true once the execution client has failed to answer EL_SILENT_CHECKS full checks in a row. One failure is not
  * enough, because a connection can break for other reasons. Timeouts do not count while op-node's head advances, or
- * while the client answers slowly (el_watch.h). An
+ * while the client answers slowly (execution_client_hang.h). An
  * execution client that has never responded is never reported as gone, because an operator who does not need its RPC
  * may have configured a dummy address. */
 static bool el_is_gone(struct monitor *m, const struct round_facts *f, uint64_t now_ns)

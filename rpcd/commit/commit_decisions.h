@@ -1,5 +1,5 @@
 /* Decides what rpcd does with a commit. This module does no I/O and reads no clock, so the conductor simulator runs it
- * too. methods/commit_calls.c and methods/refuse_commit.c carry the decisions out.
+ * too. methods/commit_calls.c and methods/commit_error_response.c carry the decisions out.
  *
  * op-node gossips a block only after its commit call succeeds. rpcd reports success only when consensus does, so
  * nothing here decides whether a block is committed. In particular, a stale view of leadership can only delay or fail a

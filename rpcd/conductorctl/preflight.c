@@ -51,7 +51,7 @@ static const char *find_obstacle(const struct conductor_status *status)
 }
 
 /* Returns a fault of the ready voter `m` for which the failover policy would move leadership away from it again, or
- * NULL. These are the criteria of supervisor/conductor/decide/ranking.h that readiness does not cover. */
+ * NULL. These are the criteria of supervisor/conductor/decide/rank_candidates.h that readiness does not cover. */
 static const char *find_disadvantage(const struct conductor_status *status, const struct member_status *m)
 {
     const struct member_status *leader = status->leader;

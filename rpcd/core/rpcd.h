@@ -6,7 +6,7 @@
 #include "rpcd/access/forwarded_call.h"
 #include "rpcd/access/web_origins.h"
 #include "rpcd/rpc/calls.h"
-#include "rpcd/status/batcher_calls.h"
+#include "rpcd/status/recognize_batcher.h"
 #include "rpcd/status/status.h"
 #include "rpcd/status_page/event_stream.h"
 #include "shared/outbound/outbound.h"

@@ -25,7 +25,7 @@ static void report_contest(struct doctor_report *r, const struct conductor_statu
                    m->id);
 }
 
-/* While that op-node builds blocks, the finding "commits_elsewhere" comes from check_cluster.c instead. */
+/* While that op-node builds blocks, the finding "commits_elsewhere" comes from check_leader_and_quorum.c instead. */
 static void report_single_sequencer(struct doctor_report *r, const struct member_status *m)
 {
     char fix[DOCTOR_FIX_SIZE];

@@ -2,7 +2,7 @@
 #ifndef OC_RPCD_HISTORY_REVIEW_JSON_H
 #define OC_RPCD_HISTORY_REVIEW_JSON_H
 
-#include "rpcd/history/review.h"
+#include "rpcd/history/history_verdict.h"
 #include "rpcd/status/text_buffer.h"
 
 /* Writes only the newest `max_lines` lines. The verdict covers all. */

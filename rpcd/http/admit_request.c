@@ -1,7 +1,7 @@
 #include "rpcd/http/admit_request.h"
 
 #include "rpcd/access/web_origins.h"
-#include "rpcd/http/sightings.h"
+#include "rpcd/http/notice_batcher_and_proxy.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/shadow/forward_to_go.h"
 #include "rpcd/status_page/status_page.h"

@@ -1,11 +1,11 @@
 #include "rpcd/http/http_servers.h"
 
 #include "rpcd/access/admin_credentials.h"
-#include "rpcd/core/budgets.h"
+#include "rpcd/core/memory_and_fd_budgets.h"
 #include "rpcd/http/admit_request.h"
+#include "rpcd/http/notice_batcher_and_proxy.h"
 #include "rpcd/http/routes.h"
 #include "rpcd/http/rpc_tls.h"
-#include "rpcd/http/sightings.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"

@@ -2,8 +2,8 @@
 
 #include "rpcd/core/rpcd.h"
 #include "rpcd/http/admit_request.h"
+#include "rpcd/http/notice_batcher_and_proxy.h"
 #include "rpcd/http/probes.h"
-#include "rpcd/http/sightings.h"
 #include "rpcd/methods/cluster_history.h"
 #include "rpcd/methods/commit_calls.h"
 #include "rpcd/metrics/call_metrics.h"

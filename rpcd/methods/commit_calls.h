@@ -8,7 +8,7 @@
  * therefore outlive the answer, until consensus replies, its channel closes, or another 60 s have passed.
  *
  * The error of a JSON commit may be delayed, because some clients gossip a block even if its commit fails
- * (refuse_commit.h). */
+ * (commit_error_response.h). */
 #ifndef OC_RPCD_METHODS_COMMIT_CALLS_H
 #define OC_RPCD_METHODS_COMMIT_CALLS_H
 

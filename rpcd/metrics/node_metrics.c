@@ -8,7 +8,7 @@
 #include "rpcd/status_reader/status_names.h"
 #include "shared/base/clock.h"
 #include "shared/base/time_limits.h"
-#include "shared/proto/health_text.h"
+#include "shared/proto/go_health_labels.h"
 #include "shared/proto/reason_codes.h"
 #include "shared/proto/wait_reason.h"
 

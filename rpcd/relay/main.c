@@ -1,6 +1,6 @@
 /* op-conductor-relay forwards the leader's flashblocks to WebSocket clients. This file has its event loop and its
  * channel to the supervisor. */
-#include "rpcd/relay/relay.h"
+#include "rpcd/relay/flashblocks_relay.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"
 #include "shared/base/log.h"

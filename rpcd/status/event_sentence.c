@@ -3,7 +3,7 @@
 #include "rpcd/status_reader/phrase.h"
 #include "shared/base/err.h"
 #include "shared/proto/batcher_report.h"
-#include "shared/proto/health_text.h"
+#include "shared/proto/go_health_labels.h"
 #include "shared/proto/ready_reason.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-/* The reasons why a health check fails. health_text.h has their texts. */
+/* The reasons why a health check fails. go_health_labels.h has their texts. */
 #ifndef OC_SHARED_PROTO_HEALTH_REASON_H
 #define OC_SHARED_PROTO_HEALTH_REASON_H
 

@@ -1,5 +1,5 @@
-/* The part of a status report from which the leader finds holes (supervisor/conductor/incident/holes.h). No decision of
- * a conductor depends on it. */
+/* The part of a status report from which the leader finds holes (supervisor/conductor/incident/gossip_holes.h). No
+ * decision of a conductor depends on it. */
 #ifndef OC_SHARED_PROTO_HOLE_REPORT_H
 #define OC_SHARED_PROTO_HOLE_REPORT_H
 

@@ -45,7 +45,8 @@ struct page_server {
     uint64_t is_catching_up;
     struct member_replication replication; /* What the leader reports about the member, or all zeros. */
     uint64_t report_age_ms; /* The age of the status report in `report`, or UINT64_MAX if there is none. */
-    /* The feature level that the member announces (consensus/entries/level.h), or 0 if it was never connected. */
+    /* The feature level that the member announces (consensus/entries/feature_level.h), or 0 if it was never connected.
+     */
     uint64_t level;
     struct msg_status_report report;
     char version[VERSION_SIZE]; /* The member's op-conductor version, or "" if it was never connected. */

@@ -2,7 +2,7 @@
 
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"
-#include "shared/proto/health_text.h"
+#include "shared/proto/go_health_labels.h"
 
 #include <stdio.h>
 #include <string.h>

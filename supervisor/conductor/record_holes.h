@@ -1,4 +1,5 @@
-/* Passes what op-node receives to incident/holes.h, and turns each hole into an event, a log line and a count. */
+/* Passes what op-node receives to incident/gossip_holes.h, and turns each hole into an event, a log line and a count.
+ */
 #ifndef OC_SUPERVISOR_CONDUCTOR_RECORD_HOLES_H
 #define OC_SUPERVISOR_CONDUCTOR_RECORD_HOLES_H
 

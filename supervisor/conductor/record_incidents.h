@@ -3,7 +3,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_RECORD_INCIDENTS_H
 #define OC_SUPERVISOR_CONDUCTOR_RECORD_INCIDENTS_H
 
-#include "supervisor/conductor/incident/builder.h"
+#include "supervisor/conductor/incident/sequencer_change.h"
 #include "supervisor/conductor/incident/stall.h"
 #include "supervisor/conductor/incident/stall_series.h"
 #include "supervisor/conductor/observe/block_time.h"

@@ -6,9 +6,9 @@
 #include "shared/proto/proto.h"
 #include "supervisor/output/child_output.h"
 #include "supervisor/process/backoff.h"
-#include "supervisor/process/guardian.h"
 #include "supervisor/process/lifecycle.h"
 #include "supervisor/process/loop.h"
+#include "supervisor/process/op_node_guardian.h"
 #include "supervisor/process/spawn.h"
 
 #include <stdbool.h>

@@ -24,7 +24,7 @@
  * 3. Events that the table does not list are ignored. The READY of a worker that is already being stopped, for example,
  *    cannot make the worker RUNNING again.
  *
- * For op-node, "the process" is the managed command with all its descendants (guardian.h). */
+ * For op-node, "the process" is the managed command with all its descendants (op_node_guardian.h). */
 #ifndef OC_SUPERVISOR_PROCESS_LIFECYCLE_H
 #define OC_SUPERVISOR_PROCESS_LIFECYCLE_H
 

@@ -6,7 +6,7 @@
 #include "supervisor/events/event_recorder.h"
 #include "supervisor/listeners/admin_socket.h"
 #include "supervisor/notify/leader_hook.h"
-#include "supervisor/notify/service_manager.h"
+#include "supervisor/notify/systemd_notify.h"
 #include "supervisor/process/certificate_files.h"
 #include "supervisor/process/channel_broker.h"
 #include "supervisor/process/child.h"
@@ -108,7 +108,8 @@ void children_sweep_orphans(struct runtime *rt);
 /* Fills *ret with the callbacks through which the decision logic in supervisor/conductor acts (conductor_io.c). */
 void conductor_io_fill(struct runtime *rt, struct conductor_io *ret);
 
-/* Begins the shutdown (stop_processes.c). `why` is the reason, which is logged as a failure unless `exit_code` is 0. */
+/* Begins the shutdown (shutdown_sequence.c). `why` is the reason, which is logged as a failure unless `exit_code` is 0.
+ */
 void stop_processes_begin(struct runtime *rt, uint64_t now_ns, int exit_code, const char *why);
 /* Skips the wait of the current shutdown stage, after the operator has repeated the stop signal. */
 void stop_processes_skip_wait(struct runtime *rt, uint64_t now_ns);

@@ -1,4 +1,4 @@
-#include "rpcd/history/review.h"
+#include "rpcd/history/history_verdict.h"
 #include "shared/events/history_record.h"
 #include "supervisor/conductor/incident/stall_series.h"
 #include "tests/conductor_simulator/inspect_conductor.h"

@@ -1,5 +1,5 @@
 /* The consensus worker of one host: the real one, with a simulated loop and channels. */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/formation/manual_bootstrap.h"
 #include "consensus/rewind/adopt_head.h"
 #include "shared/base/clock.h"

@@ -35,8 +35,8 @@ oc_add_fuzz_target(frame SOURCES no_checksums.c LIBS oc_consensus_peers)
 oc_add_fuzz_target(http LIBS oc_http llhttp)
 oc_add_fuzz_target(jsonrpc PRODUCT rpcd/rpc/jsonrpc.c rpcd/rpc/method_table.c LIBS oc_shared)
 oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
-                   PRODUCT healthd/checks/health_rules.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_watch.c
-                           healthd/checks/forks.c healthd/rpc/rollup_config.c healthd/checks/monitor_round.c healthd/checks/node_facts.c healthd/rpc/node_status.c
+                   PRODUCT healthd/checks/health_rules.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_origin_check.c
+                           healthd/checks/forks.c healthd/rpc/rollup_config.c healthd/checks/monitor_round.c healthd/checks/reorg_evidence.c healthd/rpc/node_status.c
                            healthd/l1/l1_errors.c healthd/l1/l1_schedule.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c

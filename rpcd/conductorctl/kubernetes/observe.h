@@ -4,7 +4,7 @@
 #define OC_RPCD_CONDUCTORCTL_KUBERNETES_OBSERVE_H
 
 #include "rpcd/conductorctl/kubernetes/kube_client.h"
-#include "rpcd/conductorctl/kubernetes/plan.h"
+#include "rpcd/conductorctl/kubernetes/rollout_plan.h"
 
 /* The rollout guard holds back a rolling update by setting the StatefulSet's partition to this value. Kubernetes
  * updates no pod whose ordinal is below the partition. Any other non-zero partition was set by an operator. */

@@ -5,7 +5,7 @@
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_ASSESSMENT_H
 
 #include "supervisor/conductor/decide/conditions.h"
-#include "supervisor/conductor/decide/ranking.h"
+#include "supervisor/conductor/decide/rank_candidates.h"
 #include "supervisor/conductor/decide/recovery_action.h"
 #include "supervisor/conductor/decide/situation.h"
 

@@ -2,10 +2,10 @@
  * crashes or loses its quorum. The functions have no side effects, and docs/reference/failover.md states the policy for
  * operators.
  *
- * Whether  The leader transfers if another voter outranks it (ranking.h). A fault that lowers every node's rank
+ * Whether  The leader transfers if another voter outranks it (rank_candidates.h). A fault that lowers every node's rank
  *          equally therefore causes no transfer. A failed attempt lowers only the leader's own rank, until the
- *          round ends (round.h), so it causes a transfer even if all nodes share the cause. During a halt the leader
- *          stays unless it is drained. A paused or stopped leader stays while its sequencer may be running, until its
+ *          round ends (failover_round.h), so it causes a transfer even if all nodes share the cause. During a halt the
+ * leader stays unless it is drained. A paused or stopped leader stays while its sequencer may be running, until its
  *          next block is long overdue (hard_deadline_ns). If it created the cluster alone and has not been resumed, it
  *          also stays as long as no other node has ever led.
  * To whom  The target is the best such voter by rank_find_best(). A voter whose op-node is on blocks outside the

@@ -1,5 +1,5 @@
 /* struct situation is the input of all decisions. The files in this folder only read it, except that tenure.c,
- * attempt.c and round.c each update their own struct. */
+ * failover_attempt.c and failover_round.c each update their own struct. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_SITUATION_H
 

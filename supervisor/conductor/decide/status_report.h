@@ -1,5 +1,5 @@
-/* Builds the parts of this node's status report that the ranking (ranking.h) and the failover policy use. The functions
- * have no side effects. */
+/* Builds the parts of this node's status report that the ranking (rank_candidates.h) and the failover policy use. The
+ * functions have no side effects. */
 #ifndef OC_SUPERVISOR_CONDUCTOR_DECIDE_STATUS_REPORT_H
 #define OC_SUPERVISOR_CONDUCTOR_DECIDE_STATUS_REPORT_H
 

@@ -17,7 +17,7 @@
 #define OC_SUPERVISOR_CONDUCTOR_INCIDENT_STALL_H
 
 #include "shared/proto/head_run.h"
-#include "supervisor/conductor/incident/cause.h"
+#include "supervisor/conductor/incident/stall_and_election_cause.h"
 
 /* The time since the last block, whether or not it is a stall yet. */
 struct gap {

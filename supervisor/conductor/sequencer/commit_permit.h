@@ -1,5 +1,5 @@
 /* The commit permit tells consensus that the leader's op-node was seen on the consensus head in the current term.
- * Consensus enforces it in consensus/rules/validate_payload.c.
+ * Consensus enforces it in consensus/rules/accept_or_reject_commit.c.
  *
  * With the permit, op-node may replace committed blocks that were never acknowledged. It needs that when a commit times
  * out in op-node but succeeds in Raft: op-node drops the block without gossiping it, and builds another at the same

@@ -54,7 +54,7 @@ oc_add_unit_test(consensus_election_preference SOURCES election_preference_test.
 oc_add_unit_test(consensus_silent_supervisor SOURCES silent_supervisor_test.c LIBS oc_consensus_node oc_consensus_peers)
 
 oc_add_unit_test(consensus_replacement SOURCES formation/replacement_test.c
-                 ${CMAKE_SOURCE_DIR}/consensus/formation/replacement.c LIBS oc_consensus_core)
+                 ${CMAKE_SOURCE_DIR}/consensus/formation/voter_replacement.c LIBS oc_consensus_core)
 oc_add_unit_test(consensus_formation SOURCES formation/formation_test.c ${CMAKE_SOURCE_DIR}/consensus/formation/auto_bootstrap.c
                  ${CMAKE_SOURCE_DIR}/consensus/formation/repair.c LIBS oc_consensus_core)
 

@@ -1,5 +1,5 @@
 /* The throttling and flushing for a managed op-batcher, with recorded calls. */
-#include "healthd/batcher/batcher_calls.h"
+#include "healthd/batcher/batcher_admin_calls.h"
 
 #include "shared/base/time_limits.h"
 

@@ -1,5 +1,5 @@
 /* What healthd concludes about the client from its answers. */
-#include "healthd/checks/client_watch.h"
+#include "healthd/checks/op_node_faults.h"
 #include "shared/base/time_limits.h"
 #include "shared/clients/client_kinds.h"
 #include "tests/unit/testing.h"

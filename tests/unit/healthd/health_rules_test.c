@@ -1,7 +1,7 @@
 /* The health rules: every rule, its boundaries, and which one comes first. */
 #include "healthd/checks/health_rules.h"
 
-#include "shared/proto/health_text.h"
+#include "shared/proto/go_health_labels.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

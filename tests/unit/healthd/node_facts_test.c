@@ -1,6 +1,6 @@
 /* What follows from op-node's statuses: its view of L1 (l1_heads.h), and its rewinds. The chain has the origins
  * 25 to 29 of fork 1. */
-#include "healthd/checks/node_facts.h"
+#include "healthd/checks/reorg_evidence.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -34,7 +34,7 @@ oc_add_unit_test(ctl_restart_cases SOURCES conductorctl/restart_cases_test.c LIB
 target_compile_definitions(ctl_restart_cases PRIVATE CASES_PATH="${CMAKE_CURRENT_SOURCE_DIR}/conductorctl/restart_cases.txt")
 oc_add_unit_test(ctl_secret SOURCES conductorctl/secret_test.c LIBS oc_ctl)
 oc_add_unit_test(ctl_pki SOURCES conductorctl/pki_test.c LIBS oc_ctl)
-oc_add_unit_test(relay_gate SOURCES relay/gate_test.c ${CMAKE_SOURCE_DIR}/rpcd/relay/gate.c LIBS oc_rpcd)
+oc_add_unit_test(relay_gate SOURCES relay/gate_test.c ${CMAKE_SOURCE_DIR}/rpcd/relay/flashblocks_gate.c LIBS oc_rpcd)
 set_tests_properties(unit.rpcd_large_requests PROPERTIES TIMEOUT 3600 COST 30)
 set_tests_properties(unit.rpcd_process PROPERTIES COST 15)
 

@@ -1,6 +1,6 @@
 /* Notifications to the service manager: both kinds of address, the watchdog's pace, nobody listening. */
 #include "shared/base/fd.h"
-#include "supervisor/notify/service_manager.h"
+#include "supervisor/notify/systemd_notify.h"
 #include "testing.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Tests which feature level a cluster may use during an upgrade. */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

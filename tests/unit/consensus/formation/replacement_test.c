@@ -1,5 +1,5 @@
 /* Tests which non-voter replaces a failed voter. */
-#include "consensus/formation/replacement.h"
+#include "consensus/formation/voter_replacement.h"
 #include "shared/proto/health_reason.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* What an operator is told of a change of members: only the driver, the peers and the clock are made up. */
 #include "consensus/backfill/count_copies.h"
 #include "consensus/core/core.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/entries/identity.h"
-#include "consensus/entries/level.h"
 #include "consensus/membership/member_changes.h"
 #include "shared/base/clock.h"
 #include "shared/base/err.h"

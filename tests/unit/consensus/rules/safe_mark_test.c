@@ -1,5 +1,5 @@
 /* Up to which block payloads may go, and up to which the index may be pruned. */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/rules/safe_mark.h"
 #include "tests/unit/consensus/rules/make_members.h"
 

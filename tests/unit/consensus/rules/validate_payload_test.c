@@ -1,7 +1,7 @@
 /* The rules of the unsafe head: each row of the table, then every combination of inputs against the
  * properties that must always hold.
  */
-#include "consensus/rules/validate_payload.h"
+#include "consensus/rules/accept_or_reject_commit.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_history.h"
 

@@ -1,5 +1,5 @@
 /* The block index: what it knows after each kind of entry, its limits, and its part of a snapshot. */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/rules/make_members.h"
 

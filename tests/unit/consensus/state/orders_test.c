@@ -1,5 +1,5 @@
 /* Halts and drains: their rules, their entries, and their way through snapshots. */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/state/state_snapshot.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_record.h"

@@ -1,6 +1,6 @@
 /* Every member must classify an unusual entry in the same way: apply it, skip it as corrupt, or stop because only a
  * later release can apply it. */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/state/state_snapshot.h"
 #include "shared/base/err.h"
 #include "tests/unit/consensus/state/make_history.h"

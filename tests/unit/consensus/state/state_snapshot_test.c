@@ -1,6 +1,6 @@
 /* Snapshots with released payloads, and snapshots whose checksums are right although their parts contradict each other.
  */
-#include "consensus/entries/level.h"
+#include "consensus/entries/feature_level.h"
 #include "consensus/state/state_snapshot.h"
 #include "shared/base/crc32c.h"
 #include "shared/base/err.h"

@@ -1,7 +1,7 @@
 /* Runs restart_cases.txt against the planners of the rolling restart and of the rollout guard. */
 #include "rpcd/conductorctl/cluster/rolling_plan.h"
 #include "rpcd/conductorctl/conductorctl.h"
-#include "rpcd/conductorctl/kubernetes/plan.h"
+#include "rpcd/conductorctl/kubernetes/rollout_plan.h"
 #include "tests/unit/shared/testing.h"
 
 #include <stdio.h>

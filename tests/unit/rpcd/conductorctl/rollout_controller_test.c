@@ -4,7 +4,7 @@
  * updateStatefulSet of 1.34.1, and updateStatefulSetAfterInvariantEstablished of 1.37.3 with a maxUnavailable of 1.
  * Each scenario runs under both rules, with and without the right to the status, with three and five pods, and with its
  * event at many moments of the update. */
-#include "rpcd/conductorctl/kubernetes/plan.h"
+#include "rpcd/conductorctl/kubernetes/rollout_plan.h"
 #include "tests/unit/shared/testing.h"
 
 #include <string.h>

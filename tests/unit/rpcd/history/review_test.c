@@ -1,5 +1,5 @@
 /* The lines and the verdict that the records of a cluster lead to. */
-#include "rpcd/history/review.h"
+#include "rpcd/history/history_verdict.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* When the relay forwards, and what operators are told about it. */
-#include "rpcd/relay/gate.h"
+#include "rpcd/relay/flashblocks_gate.h"
 #include "rpcd/status/flashblocks.h"
 #include "tests/unit/testing.h"
 

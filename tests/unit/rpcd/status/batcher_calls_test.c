@@ -1,4 +1,4 @@
-#include "rpcd/status/batcher_calls.h"
+#include "rpcd/status/recognize_batcher.h"
 
 #include "rpcd/status/batcher_access.h"
 #include "tests/unit/shared/testing.h"

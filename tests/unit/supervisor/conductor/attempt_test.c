@@ -1,5 +1,5 @@
 /* How long a node remembers a failed attempt, and when a repair earns it another one. */
-#include "supervisor/conductor/decide/attempt.h"
+#include "supervisor/conductor/decide/failover_attempt.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

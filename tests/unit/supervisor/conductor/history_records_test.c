@@ -1,5 +1,6 @@
-/* Which changes of sequencer and which stalls the history gets (incident/builder.h and incident/stall_series.h). */
-#include "supervisor/conductor/incident/builder.h"
+/* Which changes of sequencer and which stalls the history gets (incident/sequencer_change.h and
+ * incident/stall_series.h). */
+#include "supervisor/conductor/incident/sequencer_change.h"
 #include "supervisor/conductor/incident/stall_series.h"
 
 #include <setjmp.h>

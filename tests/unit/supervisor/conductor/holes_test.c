@@ -1,5 +1,5 @@
-/* Which missed blocks count as holes (supervisor/conductor/incident/holes.h). */
-#include "supervisor/conductor/incident/holes.h"
+/* Which missed blocks count as holes (supervisor/conductor/incident/gossip_holes.h). */
+#include "supervisor/conductor/incident/gossip_holes.h"
 
 #include "shared/base/time_limits.h"
 

@@ -1,5 +1,5 @@
 /* What counts as a visible repair, and what it earns the voter. */
-#include "supervisor/conductor/decide/ranking.h"
+#include "supervisor/conductor/decide/rank_candidates.h"
 #include "three_voters.h"
 
 #include <setjmp.h>
