@@ -356,7 +356,7 @@ def a_forced_replica_adopts_the_head_of_its_op_node(s):
     replica.ctl("adopt-head", str(newest["number"]), newest["hash"], "--yes")
     assert not replica.call("conductor_leader")
     with pytest.raises(cl.RpcError, match="non-leader"):
-        replica.call("admin_sequencerActive")
+        replica.call("optimism_syncStatus")
 
 
 @pytest.mark.block_times()
