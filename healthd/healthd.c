@@ -5,7 +5,7 @@
 #include "healthd/checks/engine_probe.h"
 #include "healthd/checks/monitor.h"
 #include "healthd/commands/op_node_commands.h"
-#include "healthd/l1/l1_origin_check.h"
+#include "healthd/l1/l1_origin_requests.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/log_repeat.h"

@@ -4,7 +4,7 @@
 #define OC_HEALTHD_BATCHER_ACCOUNT_WATCH_H
 
 #include "healthd/batcher/funds.h"
-#include "healthd/l1/l1_origin_check.h"
+#include "healthd/l1/l1_origin_requests.h"
 #include "healthd/rpc/jsonrpc.h"
 
 /* On Ethereum, this is about as often as the request budget allows beside one request for each L1 block. */

@@ -1,4 +1,4 @@
-/* Makes the JSON-RPC call for the running command's current stage. op_node_steps.c handles the responses. */
+/* Makes the JSON-RPC call for the running command's current stage. op_node_post_blocks.c handles the responses. */
 #include "healthd/commands/op_node_commands_internal.h"
 
 #include "healthd/commands/engine_api.h"

@@ -1,4 +1,4 @@
-/* Queues and cancels commands, enforces their deadlines, and reports their results. op_node_steps.c runs each
+/* Queues and cancels commands, enforces their deadlines, and reports their results. op_node_post_blocks.c runs each
  * command. */
 #include "healthd/commands/op_node_commands_internal.h"
 #include "shared/base/time_limits.h"

@@ -94,7 +94,7 @@ static inline bool command_is_for_other_chain(const struct commands *c)
     return chain_id_differs(&c->job.cmd.chain, &c->reported_chain);
 }
 
-/* ---- op_node_steps.c ---- */
+/* ---- op_node_post_blocks.c ---- */
 void command_begin(struct commands *c, const struct job *job, uint64_t now_ns);
 void command_on_answer(void *ctx, const struct rpc_answer *a);
 bool command_has_quirk(const struct commands *c, enum client_quirk quirk);

@@ -1,5 +1,5 @@
 /* Decides the next step of a replay, which moves op-node from its own unsafe head to the consensus head. This module
- * does no I/O. op_node_steps.c performs the step, reads the heads again and asks for the next step.
+ * does no I/O. op_node_post_blocks.c performs the step, reads the heads again and asks for the next step.
  *
  * The cases are tested in this order:
  * 1. The execution client's head is needed, but has not been read yet: read it.

@@ -35,14 +35,14 @@ oc_add_fuzz_target(frame SOURCES no_checksums.c LIBS oc_consensus_peers)
 oc_add_fuzz_target(http LIBS oc_http llhttp)
 oc_add_fuzz_target(jsonrpc PRODUCT rpcd/rpc/jsonrpc.c rpcd/rpc/method_table.c LIBS oc_shared)
 oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
-                   PRODUCT healthd/checks/health_rules.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_origin_check.c
+                   PRODUCT healthd/checks/health_rules.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_origin_requests.c
                            healthd/checks/forks.c healthd/rpc/rollup_config.c healthd/checks/monitor_round.c healthd/checks/reorg_evidence.c healthd/rpc/node_status.c
                            healthd/l1/l1_errors.c healthd/l1/l1_schedule.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
                    PRODUCT healthd/commands/replay_step.c healthd/commands/engine_api.c healthd/rpc/jsonrpc.c healthd/rpc/node_status.c
                            healthd/commands/op_node_calls.c healthd/commands/op_node_recover_mode.c healthd/commands/op_node_start_stop.c
-                           healthd/commands/op_node_commands.c healthd/commands/op_node_steps.c healthd/commands/payloads.c
+                           healthd/commands/op_node_commands.c healthd/commands/op_node_post_blocks.c healthd/commands/payloads.c
                    LIBS oc_shared PkgConfig::CJSON PkgConfig::CMOCKA)
 oc_add_fuzz_target(forwarded_call PRODUCT rpcd/access/caller.c rpcd/access/forwarded_call.c
                    rpcd/status_reader/member_name.c rpcd/rpc/jsonrpc.c

@@ -1,7 +1,7 @@
 /* What op-node and its execution client answer to health checks, and what --l1.rpc answers. */
 #include "healthd/checks/monitor_round.h"
 #include "healthd/checks/reorg_evidence.h"
-#include "healthd/l1/l1_origin_check.h"
+#include "healthd/l1/l1_origin_requests.h"
 #include "shared/base/log.h"
 #include "shared/clients/client_kinds.h"
 #include "tests/fuzz/op_node_http.h"

@@ -4,7 +4,7 @@
 #define TEST_L1_BENCH_H
 
 #include "healthd/batcher/account_watch.h"
-#include "healthd/l1/l1_origin_check.h"
+#include "healthd/l1/l1_origin_requests.h"
 #include "healthd/rpc/jsonrpc.h"
 
 #define KEY "s3cr3t"

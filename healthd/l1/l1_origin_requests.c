@@ -1,4 +1,4 @@
-#include "healthd/l1/l1_origin_check.h"
+#include "healthd/l1/l1_origin_requests.h"
 
 #include "healthd/l1/l1_errors.h"
 #include "healthd/l1/l1_heads.h"

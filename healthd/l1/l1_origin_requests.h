@@ -15,8 +15,8 @@
  * A failed check leaves the last view in place, but each view expires. An endpoint that has stopped responding thus
  * cannot keep attesting to an old state of L1.
  */
-#ifndef OC_HEALTHD_L1_L1_ORIGIN_CHECK_H
-#define OC_HEALTHD_L1_L1_ORIGIN_CHECK_H
+#ifndef OC_HEALTHD_L1_L1_ORIGIN_REQUESTS_H
+#define OC_HEALTHD_L1_L1_ORIGIN_REQUESTS_H
 
 #include "shared/outbound/outbound.h"
 
