@@ -19,7 +19,7 @@ from deploying.job import Job
 from deploying.locks import holding_locks
 from deploying.notes import noting_run
 from deploying.output import say, show
-from deploying.phases import former_candidates, look, outcome, plan, schedule, single_sequencer
+from deploying.phases import former_candidates, look, outcome, plan, reschedule_forks, single_sequencer
 from deploying.remote import Remote
 from deploying.syntax import Failure
 
@@ -101,9 +101,9 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_ro
         plan.plan_all(job)
         check_chain(job.remote, job.all_reached)
         earlier = plan.compare_with_runs(job, job.remote.operator)
-        fork_changes = schedule.check_forks(job, time.time())
+        fork_changes = reschedule_forks.check_forks(job, time.time())
         risky = [] if options.may_reschedule else fork_changes
-        schedule.refuse_risky_changes(job, risky, earlier.last, time.time())
+        reschedule_forks.refuse_risky_changes(job, risky, earlier.last, time.time())
         plan.accept_undo(job, earlier.undone, options.force, options.may_downgrade)
         check_keys_are_unused(keys, job)
     plan.show_plans(job, options.is_dry_run)
@@ -115,7 +115,8 @@ def apply(options: Options, job: Job, client_secrets: peers.Secrets, is_first_ro
     save_keys(job, keys, client_secrets.seed)
     with before_any_change(is_first_round):
         phases.copy_files(job)
-        schedule.refuse_risky_changes(job, risky, earlier.last, time.time())  # The copies may have used up the notice.
+        # The copies may have used up the notice.
+        reschedule_forks.refuse_risky_changes(job, risky, earlier.last, time.time())
     try:
         phases.change_hosts(job)
     finally:  # A run can fail after every host has got the forks, and the next run then finds no change.

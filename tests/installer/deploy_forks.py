@@ -11,7 +11,7 @@ from deploying import chain, clients, runs
 from deploying.facts import parse_status, parse_survey
 from deploying.hosts import Failure
 from deploying.job import Job
-from deploying.phases import plan, schedule
+from deploying.phases import plan, reschedule_forks
 
 START, NOW = 1_700_000_000, 1_800_000_000
 SOON, LATER = NOW + 3600, NOW + 7200
@@ -58,7 +58,8 @@ class Chain:
         host.facts.status = parse_status({"unsafe_head": {"number": self.head}})
         job = Job([host], self.remote, 1)
         try:
-            schedule.refuse_risky_changes(job, schedule.check_forks(job, NOW), runs.Operator("ann@desk", "noon"), NOW)
+            reschedule_forks.refuse_risky_changes(job, reschedule_forks.check_forks(job, NOW),
+                                                  runs.Operator("ann@desk", "noon"), NOW)
         except Failure as e:
             print(f"error: {e}")
         return self.capsys.readouterr().out

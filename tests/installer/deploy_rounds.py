@@ -9,7 +9,7 @@ from deploying import clients, deployment, forks, peers
 from deploying import job as jobs
 from deploying.files import NEW_SEED, SEED
 from deploying.hosts import Failure, Host
-from deploying.phases import look, plan, schedule
+from deploying.phases import look, plan, reschedule_forks
 from deploying.ssh import RemoteFailure
 
 pytestmark = pytest.mark.smoke
@@ -34,7 +34,7 @@ class Run:
         monkeypatch.setattr(plan, "read_installed_secrets", lambda *_: {})
         monkeypatch.setattr(plan, "compare_with_runs", lambda *_: plan.EarlierRuns())
         monkeypatch.setattr(plan, "fill_clients", self.begin_round)
-        monkeypatch.setattr(schedule, "check_forks", lambda *_: self.fork_changes)
+        monkeypatch.setattr(reschedule_forks, "check_forks", lambda *_: self.fork_changes)
 
     def read_list(self, _options):
         return [Host(name, {"ADDRESS": name, "ROLE": "replica" if name in "rs" else "sequencer"}, [])
