@@ -33,7 +33,7 @@ class Cluster:
         self.host = mock.Mock()
         self.host.name = "seq-1"
         self.job = mock.Mock(release=Release.__new__(Release), remote=self)
-        self.job.release.archives = {}
+        self.job.release.runnable = []
         self.job.release.pki("init", keys)
         self.job.release.pki("issue", "seq-1,localhost", keys)
         self.files = {rotation.CERT: b"old", rotation.RPC_CERT: b"old"}
@@ -67,6 +67,17 @@ def test_a_renewal_keeps_all_names(cluster, names):
     assert read_names(cluster.own) == listed and listed.count(",") == names.count(",")
     assert cluster.files[rotation.RPC_CERT] == cluster.own.read_bytes() != before
     run("openssl", "verify", "-purpose", "sslserver", "-CAfile", cluster.keys / "rpc/ca.crt", cluster.own)
+
+
+@pytest.mark.parametrize("has_own_ca", [True, False])
+def test_a_certificate_of_another_ca_is_not_replaced(cluster, has_own_ca):
+    run("openssl", "req", "-x509", "-key", cluster.keys / "rpc/seq-1.key", "-subj", "/CN=seq-1", "-out", cluster.own)
+    for name in () if has_own_ca else ("ca.crt", "ca.key"):
+        (cluster.keys / "rpc" / name).unlink()
+    before = {path: path.read_bytes() for path in (cluster.keys / "rpc").iterdir()}
+    with pytest.raises(Failure, match="was not issued by"):
+        cluster.job.release.pki("renew-rpc", "seq-1", cluster.keys)
+    assert {path: path.read_bytes() for path in (cluster.keys / "rpc").iterdir()} == before
 
 
 def test_a_certificate_without_names_gets_that_of_its_member(cluster):

@@ -124,6 +124,22 @@ int pki_issue_rpc(const char *name_and_hosts, const char *dir)
     return code;
 }
 
+/* The clients trust the CA of the old certificate. A running conductor would load one from any other CA by itself, and
+ * lock them out. */
+static bool is_from_own_ca(X509 *cert, const char *path, const char *rpc_dir)
+{
+    struct pki_files files;
+    if (!pki_build_paths(rpc_dir, PKI_CA, &files))
+        return false;
+    X509 *ca = access(files.cert, F_OK) == 0 ? pem_read_certificate(files.cert, NULL) : NULL;
+    const bool is_own = ca != NULL && X509_verify(cert, X509_get0_pubkey(ca)) == 1;
+    X509_free(ca);
+    if (!is_own)
+        fprintf(stderr, "conductorctl: %s was not issued by %s: renew it with the CA that issued it\n", path,
+                files.cert);
+    return is_own;
+}
+
 int ctl_pki_renew_rpc(const struct ctl_request *req)
 {
     const char *name = req->words[0], *dir = req->word_count > 1 ? req->words[1] : PKI_DIR;
@@ -133,8 +149,10 @@ int ctl_pki_renew_rpc(const struct ctl_request *req)
         return CTL_USAGE;
     snprintf(rpc_dir, sizeof rpc_dir, "%s/rpc", dir);
     X509 *old = pki_build_paths(rpc_dir, name, &files) ? pem_read_certificate(files.cert, NULL) : NULL;
-    if (old == NULL)
+    if (old == NULL || !is_from_own_ca(old, files.cert, rpc_dir)) {
+        X509_free(old);
         return CTL_REFUSED;
+    }
     X509_EXTENSION *hosts = X509_get_ext(old, X509_get_ext_by_NID(old, NID_subject_alt_name, -1));
     /* Go's clients reject a certificate without alternative names, so such a one gets the member's name. */
     snprintf(name_twice, sizeof name_twice, "%s,%s", name, name);
