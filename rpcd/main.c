@@ -112,7 +112,12 @@ static int build(struct rpcd *app)
 static int check(struct rpcd *app)
 {
     int code = worker_open_for_check(ROLE_RPCD, &app->config, sizeof app->config);
-    return code == 0 && rpc_tls_load_initial(app) < 0 ? WORKER_EXIT_CONFIG : code;
+    if (code != 0)
+        return code;
+    const char *problem = authorities_load();
+    if (problem != NULL)
+        LOG_WARN("Some certificate authorities are missing, so TLS connections may fail", LOG_S("err", problem));
+    return rpc_tls_load_initial(app) < 0 ? WORKER_EXIT_CONFIG : 0;
 }
 
 int main(int argc, char **argv)

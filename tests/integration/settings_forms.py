@@ -77,8 +77,8 @@ def test_a_skipped_pem_block_is_named_from_the_start(bin_dir):
         c.write(RAFT_BOOTSTRAP="true", CONSENSUS_TLS_CA=c.dir / "ca.crt", CONSENSUS_TLS_CERT=c.dir / "seq-1.crt",
                 CONSENSUS_TLS_KEY=c.dir / "seq-1.key", RPC_TLS_CERT=c.dir / "rpc/seq-1.crt",
                 RPC_TLS_KEY=c.dir / "rpc/seq-1.key")
-        check = c.check()
-        assert check.returncode == 0, check
+        check = c.check(SSL_CERT_FILE=str(c.dir / "ca.crt"))
+        assert check.returncode == 0 and "from SSL_CERT_FILE has a PEM block" in check.stderr, check
         with c.running():
             cl.wait_for(lambda: c.ctl("leader").returncode == 0, 30, "a leader")
             assert "--consensus.tls.ca has a PEM block" in c.ctl("doctor").stderr
