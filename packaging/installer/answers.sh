@@ -180,7 +180,7 @@ END
 }
 
 need() { case ${2---} in --*) die "$1 needs a value (see --help)" ;; esac; }
-# Only warns, because scripts written for 0.2.0 may pass both.
+# Only warns, because scripts written for 0.6.0 may pass both.
 agree() { # agree OPTION VALUE FLAG
     [ -z "$2" ] || ! is_given "$3" || [ "$(wanted "$3")" = "$2" ] ||
         say "warning: --$1 contradicts --set $3, which takes precedence: remove one of them"
