@@ -31,7 +31,7 @@ REFUSED_FOR_GOOD = re.compile("Permission denied|Host key verification failed|To
 AS_ROOT = '[ "$(id -u)" = 0 ] || exec sudo -n "$@"; exec "$@"'
 # The script comes on standard input, because it may have keys, and other users can see a command line. dd leaves the
 # rest of the input to the script.
-READ_SCRIPT = 'eval "$(dd bs=1 count="$1" 2> /dev/null)"'
+READ_SCRIPT = 'eval "$(dd bs="$1" count=1 iflag=fullblock 2> /dev/null)"'
 
 
 class RemoteFailure(Failure):
