@@ -2,6 +2,7 @@
 import os
 import pathlib
 import subprocess
+import sys
 
 import pytest
 
@@ -11,6 +12,9 @@ from clusters import PRODUCTION_TIMING, RELAXED_TIMING, Clusters
 # These belong to the long campaign tests/monitoring/run.
 collect_ignore = ["monitoring/outages.py", "monitoring/planned_work.py", "monitoring/watched_cluster.py"]
 collect_ignore_glob = ["*conftest.py"]
+
+# Otherwise each worker of xdist may compile all test files again, which takes ten seconds.
+sys.dont_write_bytecode, sys.pycache_prefix = False, str(cl.ROOT / "build/pycache")
 
 OPEN, ENDED = [], []  # The instances of Clusters whose fixtures are in use, and have just been torn down.
 
@@ -44,8 +48,9 @@ def pytest_collection_modifyitems(config, items):
     for item in items:
         if "shared_clusters" in item.fixturenames:  # Otherwise each worker of xdist would start these clusters.
             item.add_marker(pytest.mark.xdist_group(item.path.stem))
-    # One worker runs a whole group, which would keep the others waiting if it started last.
-    items.sort(key=lambda item: item.get_closest_marker("xdist_group") is None)
+    # A long test, or a group, which one worker runs as a whole, would keep the others waiting if it started last.
+    items.sort(key=lambda item: (item.get_closest_marker("timeout") is None,
+                                 item.get_closest_marker("xdist_group") is None))
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -31,7 +31,6 @@ jobs:
           - tests/check --stage linters
           - tests/check --stage simulators
           - tests/check --stage relaxed
-          - tests/check --stage tables
           - tests/check --stage production
           - tests/check --stage alone
     steps:

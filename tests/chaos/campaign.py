@@ -15,7 +15,6 @@ import typing
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/devnet"))
-sys.dont_write_bytecode = True
 import cluster as cl
 import history_truth
 import obedient

@@ -50,9 +50,9 @@ def from_markers(name, markers):
     def choose(default, **by_marker):
         return next((value for marker, value in by_marker.items() if marker in markers), default)
 
+    stage = choose("relaxed", alone="alone", production_timing="production")
     return Test(name, "pytest", choose("check", nightly="nightly", smoke="run"),
-                choose("relaxed", alone="alone", table="tables", production_timing="production"),
-                "sanitizers" in markers)
+                "tables" if {"table", "nightly"} <= set(markers) else stage, "sanitizers" in markers)
 
 
 def print_pytest_items():

@@ -45,6 +45,10 @@ def prepare_environment():
     # A sanitizer report must fail the test, also when it comes from a child process.
     os.environ.setdefault("ASAN_OPTIONS", "abort_on_error=0:exitcode=99:detect_leaks=1")
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1:halt_on_error=1")
+    # With relative paths, a fresh clone compiles only what has changed since a run in any other checkout.
+    if shutil.which("ccache"):
+        os.environ.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_BASEDIR=os.getcwd(), CCACHE_NOHASHDIR="1",
+                          CCACHE_DEPEND="1")
     # The simulator is no part of the product, and its own tests run it with sanitizers.
     os.environ["OC_SIMULATOR"] = str(pathlib.Path("build/release/bin/op-node-sim").absolute())
 

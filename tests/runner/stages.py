@@ -12,7 +12,7 @@ PROCESSORS = len(os.sched_getaffinity(0))
 # Clusters mostly wait, so there are more than processors. Their number is limited by the ports (cluster.PORT_SHARES).
 PHASES = (
     {"unit": {"ctest": PROCESSORS + 1}, "linters": {"ctest": PROCESSORS}, "simulators": {"ctest": PROCESSORS},
-     "relaxed": {"pytest": min(8 * PROCESSORS, 16)}},
+     "relaxed": {"pytest": min(4 * PROCESSORS, 16)}},
     {"tables": {"pytest": min(12 * PROCESSORS, 24)}},
     {"production": {"ctest": 2, "pytest": min(6 * PROCESSORS, 16)}},
     {"alone": {"pytest": 1}},

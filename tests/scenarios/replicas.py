@@ -293,6 +293,7 @@ def resume_warns_of_the_hole_after_a_long_halt(s):
     assert "op_conductor_replica 1" in fetch(port, "/metrics").splitlines()
 
 
+@pytest.mark.production_timing  # On a busy machine, a slow import rightly counts as no evidence of a hole.
 @scenario(**with_replica(block_time_ms=500))
 def the_hole_after_a_halt_is_recorded_although_the_head_became_safe(s):
     lead, replica = begin(s)
