@@ -1,5 +1,6 @@
 /* Makes messages name the manual where it really is, under any prefix. A text with MANUAL_DIR passes through
- * MANUAL_TEXT before it is shown. Texts in the Raft log keep MANUAL_DIR, because each member may have another prefix. */
+ * MANUAL_TEXT before it is shown. Texts in the Raft log keep MANUAL_DIR, because members may differ in their prefix.
+ */
 #ifndef OC_SHARED_BASE_MANUAL_PATH_H
 #define OC_SHARED_BASE_MANUAL_PATH_H
 

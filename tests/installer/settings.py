@@ -262,7 +262,8 @@ def appended_secrets():
 
     for text, words in ((KEY + " # old", "comment"), (KEY + "1", "64 hex"), (3 * KEY, "two")):
         assert words in token(text), words
-    assert token("\ufeff" + KEY) == token(KEY) == token(KEY + "1" * 64) == token(f"{KEY}0x{'1' * 64}\n") != token("1" * 64)
+    assert token("\ufeff" + KEY) == token(KEY) == token(KEY + "1" * 64) == token(f"{KEY}0x{'1' * 64}\n")
+    assert token(KEY) != token("1" * 64)
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="this test needs root")

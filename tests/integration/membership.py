@@ -53,12 +53,14 @@ def test_lost_majority(clusters):
         others = [n for n in c.nodes if n is not lead]
         storage = lead.raft_dir / lead.name
         assert "in use by another process" in lead.ctl("force-new-cluster", str(storage), "--yes", code=1)
+        # A failed commit would stay in the log, and op-node could build another block in its place.
+        lead.call("conductor_pause")
+        lead.node_call("admin_stopSequencer")
         for n in others:
             n.kill_tree()
         # Nothing is acknowledged any more; an operator lets the last node go on without consensus.
         for n in others:
             shutil.rmtree(n.raft_dir)
-        lead.call("conductor_pause")
         stuck = c.head()
         lead.node_call("admin_overrideLeader")
         cl.wait_for(lambda: lead.status()["waits_for"] != "stop", 10, "a stop from before the pause to end")

@@ -271,6 +271,7 @@ def single_faults_at_1_s_blocks(s):
     play_single_faults(s)
 
 
+@pytest.mark.alone  # Its limit leaves about 100 ms for a busy machine.
 @pytest.mark.other_clients("follow", "elsync", "kona", "base")
 @scenario(block_time_ms=200)
 def single_faults_at_200_ms_blocks(s):
