@@ -14,7 +14,7 @@ PHASES = (
     {"unit": {"ctest": PROCESSORS + 1}, "linters": {"ctest": PROCESSORS}, "simulators": {"ctest": PROCESSORS},
      "relaxed": {"pytest": min(4 * PROCESSORS, 16)}},
     {"tables": {"pytest": min(12 * PROCESSORS, 24)}},
-    {"production": {"ctest": 2, "pytest": min(4 * PROCESSORS, 12)}},
+    {"production": {"ctest": 2, "pytest": min(3 * PROCESSORS, 12)}},
     {"alone": {"pytest": 1}},
 )
 STAGES = [stage for phase in PHASES for stage in phase]

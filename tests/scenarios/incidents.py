@@ -86,7 +86,7 @@ def refused_commits_explain_a_stall(s):
             cl.rpc(lead.rpc_port, "conductor_commitUnsafePayload", {})
         return (lead.status()["stall_ms"] or 0) > 1500
 
-    s.wait_moving(3)
+    s.wait_moving(16)  # The chain first catches up in a burst, which must not be where the second stall begins.
     lead, since_ms = s.c.wait_sequencer(), wall_ms()
     s.switch_all(freeze_head=1)
     cl.wait_for(is_stalled_after_a_refusal, 30, "the stall")
