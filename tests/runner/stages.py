@@ -11,14 +11,14 @@ PROCESSORS = len(os.sched_getaffinity(0))
 # The stages of one phase run at the same time. For each stage and tool, this is the number of tests that run at once.
 # Clusters mostly wait, so there are more than processors. Their number is limited by the ports (cluster.PORT_SHARES).
 PHASES = (
-    {"unit": {"ctest": PROCESSORS + 1}, "linters": {"ctest": PROCESSORS}, "simulators": {"ctest": PROCESSORS},
-     "relaxed": {"pytest": min(4 * PROCESSORS, 16)}},
+    {"unit": {"ctest": PROCESSORS + 1}, "relaxed": {"pytest": min(4 * PROCESSORS, 16)}},
     {"tables": {"pytest": min(12 * PROCESSORS, 24)}},
-    {"production": {"ctest": 2, "pytest": min(3 * PROCESSORS, 12)}},
+    {"production": {"ctest": 2, "pytest": min(3 * PROCESSORS, 12)}, "linters": {"ctest": PROCESSORS},
+     "simulators": {"ctest": PROCESSORS}},
     {"alone": {"pytest": 1}},
 )
 STAGES = [stage for phase in PHASES for stage in phase]
-# These only compute, so they get the processor time that the clusters leave. They continue until the stage "alone".
+# These only compute, so they get the processor time that the clusters leave. Relaxed clusters leave almost none.
 IN_BACKGROUND = ("linters", "simulators")
 BUILD_DIR = pathlib.Path("build/asan")
 RESULTS_DIR = pathlib.Path("build/test-results")
@@ -95,21 +95,14 @@ def run(tests, options, scratch):
     groups = collections.defaultdict(list)
     for test in tests:
         groups[test.stage, test.tool, test.case].append(test)
-    failed, problems, batches = {}, [], []
-
-    def wait(ending):
-        for batch in ending:
-            its_failed, its_problems = batch.wait()
-            failed.update(its_failed)
-            problems.extend(its_problems)
-            batches.remove(batch)
-
+    failed, problems = {}, []
     for phase in PHASES:
-        if "alone" in phase:
-            wait(list(batches))
+        batches = []
         for number, ((stage, tool, _), group) in enumerate(groups.items()):
             if stage in phase:
                 (directory := scratch / str(number)).mkdir()
                 batches.append(Batch(group, phase[stage][tool], options, directory))
-        wait([batch for batch in batches if batch.stage not in IN_BACKGROUND])
+        for its_failed, its_problems in [batch.wait() for batch in batches]:
+            failed |= its_failed
+            problems += its_problems
     return failed, problems
