@@ -342,7 +342,15 @@ def a_new_cluster_is_forced_from_a_replica(s):
 @scenario(**with_replica(sim=()))
 def a_forced_replica_adopts_the_head_of_its_op_node(s):
     """Its op-node is ahead of its log, as in step 5 of docs/emergencies.md#permanent-quorum-loss. No block is lost, so
-    adopt-head needs no --force. The replica still denies that it leads."""
+    adopt-head needs no --force. The replica still denies that it leads. Its proxy serves op-batcher only once the
+    head is committed, as that of every paused leader does."""
+    def proxy_serves():
+        try:
+            return replica.call("optimism_syncStatus")["unsafe_l2"] == newest
+        except cl.RpcError as error:
+            assert "non-leader" in str(error)
+            return False
+
     lead, replica = begin(s)
     replica.stop()
     s.wait_moving(5)
@@ -354,10 +362,10 @@ def a_forced_replica_adopts_the_head_of_its_op_node(s):
                 and (now["node_head"] or {}).get("hash") == newest["hash"], 20, "its op-node to get the newest block")
     for node in s.others(replica):
         node.kill_tree()
+    cl.wait_for(lambda: not proxy_serves(), 5, "the proxy to refuse while op-node is ahead of the log")
     replica.ctl("adopt-head", str(newest["number"]), newest["hash"], "--yes")
+    cl.wait_for(proxy_serves, 5, "the proxy to serve the adopted head")
     assert not replica.call("conductor_leader")
-    with pytest.raises(cl.RpcError, match="non-leader"):
-        replica.call("optimism_syncStatus")
 
 
 @pytest.mark.block_times()
