@@ -10,7 +10,7 @@
 #include "healthd/checks/op_node_faults.h"
 #include "healthd/checks/reorg_evidence.h"
 #include "healthd/checks/schedule_watch.h"
-#include "healthd/l1/l1_pace.h"
+#include "healthd/l1/l1_block_time.h"
 
 struct monitor {
     struct outbound *outbound;
@@ -25,7 +25,7 @@ struct monitor {
     struct first_reset first_reset;
     struct empty_blocks_watch empty;
     struct schedule_watch schedule;
-    struct l1_pace l1_pace;
+    struct l1_block_time l1_block_time;
     /* An extra call to op-node with a long timeout, which shows whether a silent op-node is overloaded or hangs. */
     struct rpc_call *long_call;
 

@@ -51,10 +51,10 @@ static void apply_l1_outlook(struct monitor *m, const struct node_status *s)
     outlook->derived_origin = s->derived_origin;
     if (s->l1_head.number == 0)
         return;
-    l1_pace_note(&m->l1_pace, s->l1_head.number, s->l1_timestamp);
+    l1_block_time_note(&m->l1_block_time, s->l1_head.number, s->l1_timestamp);
     outlook->l1_number = s->l1_head.number;
     outlook->l1_timestamp = s->l1_timestamp;
-    outlook->l1_block_ms = m->l1_pace.block_ms;
+    outlook->l1_block_ms = m->l1_block_time.block_ms;
 }
 
 void monitor_apply_status(struct monitor *m, const struct node_status *given, uint64_t now_ns)

@@ -1,7 +1,7 @@
 /* Checks at --l1.rpc whether the chain's L1 origins are still canonical. Consensus lists the origins in a query, and
  * receives this node's view of L1. The view is only an observation: consensus rewinds when a quorum's views agree.
  *
- * One check runs at a time, when l1_schedule.h allows:
+ * One check runs at a time, when l1_schedule_and_backoff.h allows:
  * 1. It reads the chain ID if that is unknown or in doubt. An endpoint on another network is ignored, so that a wrong
  *    URL never looks like a reorg. An endpoint that has none of the listed origins is ignored too.
  * 2. It reads the newest L1 block. Usually this is the only request, because the parent hashes of the heads seen so far

@@ -37,7 +37,7 @@ oc_add_fuzz_target(jsonrpc PRODUCT rpcd/rpc/jsonrpc.c rpcd/rpc/method_table.c LI
 oc_add_fuzz_target(op_node_answers SOURCES op_node_http.c
                    PRODUCT healthd/checks/health_rules.c healthd/rpc/jsonrpc.c healthd/l1/l1_heads.c healthd/l1/l1_origin_requests.c
                            healthd/checks/forks.c healthd/rpc/rollup_config.c healthd/checks/monitor_round.c healthd/checks/reorg_evidence.c healthd/rpc/node_status.c
-                           healthd/l1/l1_errors.c healthd/l1/l1_schedule.c
+                           healthd/l1/l1_errors.c healthd/l1/l1_schedule_and_backoff.c
                    LIBS oc_shared PkgConfig::CJSON)
 oc_add_fuzz_target(op_node_commands SOURCES op_node_http.c ../unit/healthd/fake_blocks.c
                    PRODUCT healthd/commands/replay_step.c healthd/commands/engine_api.c healthd/rpc/jsonrpc.c healthd/rpc/node_status.c

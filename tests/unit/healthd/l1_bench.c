@@ -1,6 +1,6 @@
 #include "l1_bench.h"
 
-#include "healthd/l1/l1_schedule.h"
+#include "healthd/l1/l1_schedule_and_backoff.h"
 #include "shared/base/clock.h"
 #include "shared/base/log.h"
 #include "shared/base/min_max.h"

@@ -1,7 +1,7 @@
 /* How many requests go to --l1.rpc in a day. With --campaign, it simulates the days of fast L1s instead. */
 #include "l1_bench.h"
 
-#include "healthd/l1/l1_schedule.h"
+#include "healthd/l1/l1_schedule_and_backoff.h"
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 

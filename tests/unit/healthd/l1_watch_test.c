@@ -1,7 +1,7 @@
 /* What the L1 watch concludes from the answers of --l1.rpc, and how it handles failures. */
 #include "l1_bench.h"
 
-#include "healthd/l1/l1_schedule.h"
+#include "healthd/l1/l1_schedule_and_backoff.h"
 #include "shared/base/min_max.h"
 #include "shared/base/time_limits.h"
 

@@ -1,8 +1,8 @@
 /* Decides when to check --l1.rpc next. Routine checks stay within a request budget, because the endpoint often shares
  * its API key with op-node. While a reorg is suspected, only the backoff after failures and a minimum pause limit the
  * checks. This module does no I/O. */
-#ifndef OC_HEALTHD_L1_L1_SCHEDULE_H
-#define OC_HEALTHD_L1_L1_SCHEDULE_H
+#ifndef OC_HEALTHD_L1_L1_SCHEDULE_AND_BACKOFF_H
+#define OC_HEALTHD_L1_L1_SCHEDULE_AND_BACKOFF_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,9 +1,9 @@
-#include "healthd/l1/l1_pace.h"
+#include "healthd/l1/l1_block_time.h"
 
 /* The mean covers up to this many blocks. It then forgets the older half, so that it follows a change of L1's pace. */
 #define BLOCKS_MAX 1024
 
-void l1_pace_note(struct l1_pace *p, uint64_t number, uint64_t timestamp_s)
+void l1_block_time_note(struct l1_block_time *p, uint64_t number, uint64_t timestamp_s)
 {
     const uint64_t time_ms = timestamp_s * 1000;
     if (timestamp_s == 0)

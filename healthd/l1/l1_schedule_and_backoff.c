@@ -1,4 +1,4 @@
-#include "healthd/l1/l1_schedule.h"
+#include "healthd/l1/l1_schedule_and_backoff.h"
 
 #include "shared/base/min_max.h"
 
