@@ -112,7 +112,7 @@ def migrate_with_deploy(c, chain, reader):
     chain.wait_go_commits()
     operator.deploy()
     reader.on(c.vms[0], blocks("migrate.md#take-over-and-hand-back")[0])
-    operator.common += "\nSET=rpc.jwt-secret="  # The simulated op-nodes have no tokens.
+    operator.common += "\nSET=rpc.jwt-secret=\nSET=rpc.addr=0.0.0.0"  # The simulated op-nodes have no tokens.
     operator.deploy()
     [remove] = blocks("migrate.md#remove-go")
     for vm in sorted(c.vms, key=lambda vm, leader=cl.wait_for(c.leader, 20, "a leader"): vm is leader):
