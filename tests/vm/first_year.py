@@ -90,6 +90,8 @@ class Year:
         token = self.c.vms[0].shell("conductorctl token batcher").strip()
         flags = re.findall(r"--(?:rollup|l2-eth)-rpc=\S+", said.replace("TOKEN@", f"{token}@"))
         world.start_batcher(self.stack, [re.sub(r"@vm(\d)", r"@10.55.0.\1", flag) for flag in flags])
+        # The first blob stalls every op-node while it loads the KZG setup, which must not count against a later step.
+        cl.wait_for(lambda: all(world.height(vm, "safe") for vm in self.hosts), 180, "a safe block on every host")
 
     def wait_safe(self):
         target = world.height(self.replica)
