@@ -30,8 +30,9 @@ static struct voter_state assess_voter(const struct core *core, bool is_halted, 
     /* Its vote works, but nothing would tell if that changed during the maintenance. */
     if (!peers_get_status_report(core->peers, id, now_ms, &report, &age_ms) || age_ms > LIMIT_UNREACHABLE_MS)
         return (struct voter_state){.failure = "does not report its status"};
-    /* A halt hides whether a voter is ready, and leaves no chain to stop. */
-    if (is_halted)
+    /* A halt hides whether a voter is ready, and leaves no chain to stop. So does the pause of a new cluster, which
+     * does not become a halt before there is a block. */
+    if (is_halted || (report.paused != 0 && !core_has_blocks(core)))
         return (struct voter_state){.is_ready = report.reason != READY_WITNESS && !core_is_replica(core, id)};
     return (struct voter_state){.is_ready = report.reason == READY_OK || report.sequencing != 0};
 }

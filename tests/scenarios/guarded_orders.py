@@ -85,6 +85,24 @@ def withholding_is_set_and_lifted_during_a_halt(s):
     assert lead.status()["halt"]["reason"] == "an exploit"
 
 
+@scenario(form=False, flags=["--paused"])
+def a_drain_before_the_first_block_needs_no_force(s):
+    """No voter is ready until the first resume, but there is no chain to stop. The quorum is still protected."""
+    s.start_all()
+    lead, second, third = s.c.nodes
+    lead.wait_leading(30)
+    for n in (second, third):
+        n.wait_consensus()
+        lead.call("conductor_addServerAsVoter", n.name, n.consensus_addr, 0)
+    for n in (second, third):
+        s.wait_seen(n, "paused")
+    lead.ctl("drain", second.name)
+    lead.ctl("undrain", second.name)
+    third.kill_tree()
+    cl.wait_for(lambda: "quorum_at_risk" in codes(lead), 10, "the leader to notice")
+    assert f"{third.name} is unreachable" in refusal(lead, "conductor_drain", second.name)
+
+
 @scenario()
 def a_drain_beside_a_dead_voter_needs_force(s):
     lead = s.c.wait_sequencer()
