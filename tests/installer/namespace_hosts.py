@@ -30,10 +30,25 @@ if [ "$1" = - ]; then cat; else cat "/usr/lib/sysusers.d/$1"; fi | while read -r
     [ "$kind" != u ] || getent passwd "$name" > /dev/null || useradd --system --user-group --no-log-init "$name"
 done
 """
-SYSTEMCTL = r'''
+# deploy asks far more often than it starts a service, and Python would take a third of a test's time to answer.
+SYSTEMCTL = """#!/bin/sh
+verb=''
+for unit; do case $unit in -*) ;; *) verb=${verb:-$unit} ;; esac; done
+{ read -r pid < "/run/$unit.pid"; } 2> /dev/null
+[ -e "/proc/${pid:-0}/exe" ] || pid=0
+case $verb:$* in
+    is-active:*--quiet*) [ "$pid" != 0 ] ;;
+    is-active:*) if [ "$pid" != 0 ]; then echo active; else echo inactive; exit 3; fi ;;
+    show:*MainPID*) echo "MainPID=$pid" ;;
+    show:*LoadState*) echo LoadState=loaded ;;
+    show:*Id*) echo "Id=$unit.service" ;;
+    try-restart:*) [ "$pid" = 0 ] || exec control-service restart "$unit" ;;
+    stop:*|disable:*|restart:*) exec control-service "$verb" "$unit" ;;
+esac
+"""
+CONTROL_SERVICE = r'''
 import os, pathlib, re, shlex, signal, subprocess, sys, time
-verb, *units = [word for word in sys.argv[1:] if word[0] != "-"]
-unit = units[-1] if units else ""
+verb, unit = sys.argv[1:]
 pid_file = pathlib.Path(f"/run/{unit}.pid")
 
 
@@ -64,19 +79,12 @@ def start():
             signal.signal(number, signal.SIG_DFL)
         child = subprocess.Popen(steps[-1], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/var/lib",
                                  start_new_session=True)
-    pid_file.write_text(str(child.pid))
+    pid_file.write_text(f"{child.pid}\n")
 
 
-if verb == "is-active":
-    if "--quiet" not in sys.argv:
-        print("active" if find_pid() else "inactive")
-    sys.exit(0 if find_pid() else 3)
-if verb == "show":
-    print({"MainPID": f"MainPID={find_pid()}", "Id": f"Id={unit}.service", "LoadState": "LoadState=loaded"}[units[0]])
-if verb in ("stop", "disable", "restart") or (verb == "try-restart" and find_pid()):
-    stop()
-    if verb.endswith("restart"):
-        start()
+stop()
+if verb == "restart":
+    start()
 '''
 # A line in NAME.faults makes one call whose script has that word fail: before it begins, or while it runs.
 SSH = """#!/bin/sh
@@ -128,7 +136,8 @@ class Machines:
         self.folder, self.home, self.names, self.processes = folder, folder / "workstation", names, []
         unpack_release(self.home, bin_dir)
         write_program(folder / "path/ssh", SSH)
-        write_program(folder / "tools/systemctl", f"#!{os.path.realpath(sys.executable)} -IS{SYSTEMCTL}")
+        write_program(folder / "tools/systemctl", SYSTEMCTL)
+        write_program(folder / "tools/control-service", f"#!{os.path.realpath(sys.executable)} -IS{CONTROL_SERVICE}")
         write_program(folder / "tools/systemd-sysusers", SYSUSERS)
         write_program(folder / "tools/journalctl", "#!/bin/sh\ntail -n 200 /run/*.log\n")
         shutil.copy(bin_dir / "op-node-sim", folder / "tools")

@@ -68,6 +68,14 @@ def test_conductorctl_and_the_sandboxed_workers(installed):
         assert names_only(manual, c.run("--config", c.file).stdout)
 
 
+def test_the_installed_alerts(build_dir, tmp_path):
+    for prefix in (tmp_path / "a prefix", "/usr"):
+        run("env", f"DESTDIR={tmp_path}/root", "cmake", "--install", build_dir, "--prefix", prefix)
+        rules = (tmp_path / f"root{prefix}/share/op-conductor/prometheus/op-conductor-alerts.yml").read_text()
+        assert set(re.findall("runbook_file: (.*)#", rules)) == {f"{prefix}/share/doc/op-conductor/runbooks.md"}
+    assert rules == (ROOT / "packaging/prometheus/op-conductor-alerts.yml").read_text()
+
+
 def test_programs_without_a_manual_name_that_of_the_packages(bin_dir, tmp_path):
     (tmp_path / "a/bin").mkdir(parents=True)
     program = shutil.copy(bin_dir / "conductorctl", tmp_path / "a/bin")
