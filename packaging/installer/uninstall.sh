@@ -51,6 +51,8 @@ check_size() {
 }
 confirm_uninstall() {
     look
+    # A removed node keeps its old list of members until they turn it away. A question to the leader waits for that.
+    [ $force -eq 1 ] || ctl remove "$(text_of node)" --dry-run < /dev/null > /dev/null 2>&1 || look
     read -r part voters is_drained is_go_in_charge <<EOF
 $(find_part)
 EOF

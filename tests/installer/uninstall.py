@@ -5,6 +5,7 @@ Shell functions stand in for conductorctl and for the removal. deploy_entry_poin
 import json
 import os
 import pathlib
+import shlex
 import subprocess
 
 import pytest
@@ -20,6 +21,7 @@ has_systemd() { true; }
 is_active() { [ $is_running -eq 1 ]; }
 ctl() {
     if [ "$1" = status ]; then [ -n "$reply" ] && printf '%s\\n' "$reply"; return; fi
+    if [ "$1 ${3-}" = 'remove --dry-run' ]; then reply=${later:-$reply}; [ -z "${later-}" ]; return; fi
     echo "CALL $*" >&3
     [ "$1" != drain ] || [ $may_drain -eq 1 ] || { echo "c is unreachable"; false; }
 }
@@ -83,6 +85,15 @@ def test_a_spare_voter_is_asked_about_and_does_not_stay_drained():
     assert "REMOVING" in uninstall(voter, "", "yes\n") and "REMOVING" in uninstall(voter, "yes=1", "no\n")
     assert "CALL" not in uninstall(voter, "dry=1", "no\n")
     assert "may still be a voter" in uninstall("", "is_running=0").split("REMOVING")[-2]
+
+
+@pytest.mark.parametrize("members", [(A, B, C), (A, B)], ids=len)
+def test_a_node_that_has_not_yet_heard_of_its_removal(members):
+    def once_the_leader_has_failed_to_answer(reply):
+        return uninstall(status(*members), f"may_drain=0 later={shlex.quote(reply)}")
+
+    assert "REMOVING" in once_the_leader_has_failed_to_answer(status(*members, outside_reason="removed"))
+    assert "REMOVING" not in once_the_leader_has_failed_to_answer(status(*members))
 
 
 def test_a_node_without_a_needed_vote_goes_at_once():
