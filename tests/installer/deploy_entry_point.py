@@ -170,6 +170,15 @@ def uninstall_beside_a_dead_voter(m):
     assert json.loads(m.shell("a", "conductorctl status --json"))["drained"] == []
 
 
+def uninstall_right_after_a_removal(m):
+    """The removed member learns of that only when its leader has been silent for a while."""
+    m.shell("a", "conductorctl wait-ready && conductorctl remove b --yes")
+    leader = json.loads(m.shell("a", "conductorctl status --json"))["leader"]["id"]
+    gone = "c" if leader == "a" else "a"
+    m.shell(leader, f"conductorctl remove {gone} --yes")
+    assert "op-conductor is removed" in m.shell(gone, "op-conductor-install --uninstall")
+
+
 def retire_old_units(m):
     library = "".join((PACKAGING / f"deploying/remote/{name}.sh").read_text() for name in SCRIPTS)
     data = "/var/lib/op-execution/data"
@@ -189,7 +198,8 @@ def test_the_life_of_three_hosts(bin_dir, tmp_path):
         write_list(m, int(time.time()))
         write_chain(m)
         for step in (set_up, two_operators, schedule_fork, read_history, repair_outage, lose_keys,
-                     refuse_an_open_port, refuse_a_second_cluster, uninstall_beside_a_dead_voter, retire_old_units):
+                     refuse_an_open_port, refuse_a_second_cluster, uninstall_beside_a_dead_voter, retire_old_units,
+                     uninstall_right_after_a_removal):
             step(m)
 
 
