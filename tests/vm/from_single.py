@@ -20,7 +20,7 @@ EXECUTION_COMMANDS = {
         --rollup.disable-tx-pool-gossip --ipcdisable --color=never --log.file.max-files=0""",
     "op-geth": f"""op-geth --datadir={OLD_DATA} --syncmode=full --gcmode=archive --state.scheme=hash --nodiscover
         --nat=none --authrpc.jwtsecret=/srv/chain/jwt.hex --http --http.addr=0.0.0.0 --http.api=eth,net,web3,admin,miner
-        --rollup.txpool.disable-gossip --cache=128 --ipcdisable"""}
+        --rollup.txpool.disable-gossip --cache=128 --ipcdisable --authrpc.addr=127.0.0.1"""}
 NODE_COMMAND = f"""op-node --sequencer.enabled --rollup.config=/srv/chain/rollup.json --l1={world.L1_RPC}
     --l1.beacon={world.L1_BEACON} --rollup.l1-chain-config=/srv/chain/l1.json --l2=http://127.0.0.1:8551
     --l2.jwt-secret=/srv/chain/jwt.hex --rpc.enable-admin --rpc.addr=0.0.0.0 --rpc.port=9545
