@@ -156,7 +156,11 @@ class Campaign:
             child = child_of(node, name)
             return child and child["pid"] not in (0, not_pid) and child["state"] == "running"
 
-        cl.wait_for(look, timeout, f"{name} of {node.name} to run again")
+        # cl.wait_for would pause for up to 100 ms after a slow look, which is more than a restart may take.
+        while not look():
+            if time.monotonic() > start + timeout:
+                raise TimeoutError(f"waited {timeout} s for {name} of {node.name} to run again")
+            time.sleep(0.01)
         return (time.monotonic() - start) * 1000
 
     def count_death(self, node, name):

@@ -118,8 +118,9 @@ def slow(role):
 
 
 def filling_bytes(ch):
-    """Blocks that add 4 MB a second, at any block time. More would be too much for the processors."""
-    return max(ch.c.payload_bytes, 4000 * min(ch.c.block_time_ms, 1000))
+    """Blocks that add 4 MB a second, because more would be too much for the processors. They stay below op-node's RPC
+    limit: the replay of a larger block restarts the other op-nodes, which would be a second fault."""
+    return max(ch.c.payload_bytes, min(4000 * ch.c.block_time_ms, 2_500_000))
 
 
 def big_blocks(ch, size):

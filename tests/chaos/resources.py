@@ -72,13 +72,11 @@ class Watch:
             if not n.running():
                 continue
             n.note_pids()
-            for pid in [n.process.pid, *cl.descendants(n.process.pid)]:
-                seen = look_at(pid)
-                if not seen:
-                    continue
-                name, mb, fds = seen
-                if name == "op-conductor-rpcd":
-                    fds -= pooled_connections(pid, n)
+            processes = {pid: seen for pid in [n.process.pid, *cl.descendants(n.process.pid)] if (seen := look_at(pid))}
+            pooled = sum(pooled_connections(pid, n) for pid, seen in processes.items() if seen[0] == "op-conductor-rpcd")
+            for name, mb, fds in processes.values():
+                if name in ("op-conductor-rpcd", "op-node-sim"):  # Each has one end of these connections.
+                    fds -= pooled
                 for tops in (self.highest, self.end, *([self.rest] if baseline else [])):
                     top = tops.setdefault(name, [0, 0])
                     top[0], top[1] = max(top[0], mb), max(top[1], fds)
