@@ -57,6 +57,8 @@ def run_single_sequencer(y):
         return int(block["number"], 16) >= OLD_BLOCKS and int(block["timestamp"], 16) > time.time() - world.BLOCK_S
 
     cl.wait_for(is_current, 2 * OLD_BLOCKS * world.BLOCK_S, f"block {OLD_BLOCKS}", 1)
+    # Its first blob stalls op-node while it loads the KZG setup, which must not count against the migration.
+    cl.wait_for(lambda: world.height(old, "safe"), 180, "a safe block")
     peer = world.ask(old, "opp2p_self", port=9545)["peerID"]
     return {"OLD_NODE_PEER": f"/ip4/{old.address}/tcp/9222/p2p/{peer}", "OLD_DATADIR": OLD_DATA,
             "OLD_ENODE": re.sub("@.*", f"@{old.address}:30303", world.ask(old, "admin_nodeInfo")["enode"]),
