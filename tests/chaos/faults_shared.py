@@ -20,7 +20,8 @@ def switched(others, seconds, **switches):
     """The fault begins and ends on all of them within one check interval."""
 
     def inject(ch):
-        if "boost_status" in switches:  # A new leader ignores rollup-boost until it has built five timely blocks.
+        # The transfers after the previous fault gave every voter a turn, which five timely blocks must first erase.
+        if "boost_status" in switches:
             ch.c.wait_blocks(6, 30 + 6 * ch.c.block_time_ms / 1000)
         nodes = leader_and_others(ch, others)
         try:
