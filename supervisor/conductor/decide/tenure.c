@@ -117,7 +117,11 @@ static bool are_all_recovering(const struct facts *f, const struct assessment *a
 static void update_term(struct tenure *all, const struct facts *f, const struct assessment *a, unsigned outranked)
 {
     struct term *t = &all->term;
-    if (a->activity != ACTIVITY_BUILDING || a->deadline_from_ns > t->from_ns || assessment_has(a, COND(REJECTED)))
+    if (t->failed_commit_ns <= a->deadline_from_ns)
+        t->failed_commit_ns = f->progress.failed_ns;
+    const bool has_failed_commit = t->failed_commit_ns > a->deadline_from_ns;
+    if (a->activity != ACTIVITY_BUILDING || a->deadline_from_ns > t->from_ns || assessment_has(a, COND(REJECTED)) ||
+        has_failed_commit)
         t->building_ns = max_u64(a->deadline_from_ns, f->now_ns);
     t->from_ns = a->deadline_from_ns;
     t->has_failed = a->result != ATTEMPT_NONE;
@@ -132,8 +136,7 @@ static void update_term(struct tenure *all, const struct facts *f, const struct 
     /* If this leader times out, its successor gets twice the progress deadline. That does not apply if it was
      * recovering or a commit failed, because more time would not have helped. */
     t->if_replaced = f->deadline;
-    if (a->result == ATTEMPT_STALLED && a->activity != ACTIVITY_RECOVERING &&
-        f->progress.failed_ns <= a->deadline_from_ns)
+    if (a->result == ATTEMPT_STALLED && a->activity != ACTIVITY_RECOVERING && !has_failed_commit)
         t->if_replaced.timeouts++;
     /* While all op-nodes are at the maximum safe lag, reset, or derive lost blocks from L1, no other leader would be
      * faster. That counts as progress, which postpones this leader's timeout. */

@@ -125,6 +125,49 @@ static void unless_the_chain_was_already_behind(void **state)
     assert_int_equal(f->sent_count, 0);
 }
 
+static void fail_commits(uint64_t ms)
+{
+    for (; ms > 0; ms -= 250) {
+        f->consensus.commits_failed_total++;
+        stay(250, 13, NODE_YES);
+    }
+}
+
+static void slow_blocks_do_not_excuse_failed_commits(void **state)
+{
+    (void)state;
+    report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 9000, .slow_number = 13};
+    stay(750, 13, NODE_YES);
+    fail_commits(1500);
+    assert_int_equal(f->sent_count, 0);
+    fail_commits(250);
+    (void)stop_for_transfer();
+}
+
+/* op-node repeats a failed commit after a second, which is sooner than a successor could build that block again. */
+static void the_commit_of_a_slow_block_may_be_repeated(void **state)
+{
+    (void)state;
+    report_of(1)->failover.deadline = (struct deadline_state){.slow_ms = 9000, .slow_number = 13};
+    stay(8000, 13, NODE_YES);
+    fail_commits(250);
+    stay(1000, 13, NODE_YES);
+    assert_int_equal(f->sent_count, 0);
+    stay(500, 13, NODE_YES);
+    (void)stop_for_transfer();
+}
+
+static void a_repeated_commit_is_not_remembered_as_a_slow_block(void **state)
+{
+    (void)state;
+    stay(1000, 13, NODE_YES);
+    fail_commits(250);
+    stay(1000, 13, NODE_YES);
+    build_blocks(1, 0);
+    stay(250, 14, NODE_YES);
+    assert_int_equal(f->page.progress_deadline_ms, 2300);
+}
+
 static void a_block_from_the_future_fails_over_at_once(void **state)
 {
     (void)state;
@@ -357,6 +400,9 @@ int main(void)
         TB(slow_blocks_do_not_excuse_an_unresponsive_client),
         TB(nor_a_leader_that_alone_lacks_its_last_block),
         TB(unless_the_chain_was_already_behind),
+        TB(slow_blocks_do_not_excuse_failed_commits),
+        TB(the_commit_of_a_slow_block_may_be_repeated),
+        TB(a_repeated_commit_is_not_remembered_as_a_slow_block),
         TB(a_block_from_the_future_fails_over_at_once),
         TB(no_block_is_due_before_the_timestamp_of_the_head),
         TB(a_leader_is_suspected_only_if_every_follower_misses_its_blocks),
