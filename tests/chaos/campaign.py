@@ -55,6 +55,7 @@ class Fault:
     needs_delay: bool = False  # of the proxy's
     halts: bool = False  # it leaves no majority or no able node, so bound_ms counts from its end
     beyond_bound_ms: int = 0  # only for a fault of several nodes
+    resembles_slow_block: bool = False  # after a slow block, it may also cost the allowance in the progress deadline
 
     def bound_ms(self, block_ms):
         return cl.single_fault_gap_ms(block_ms) + self.beyond_bound_ms
@@ -109,6 +110,7 @@ class Campaign:
         self.thinned = set()  # transfers that were repeated so often that the events lack some
         self.judged_ms = 0  # handovers are judged up to here
         self.handover_count = 0
+        self.has_staged_slow_block = False  # otherwise the cluster has no reason for a longer progress deadline
         self.operator = obedient.ObedientOperator(cluster)
 
     # ---- for the faults ----
@@ -258,7 +260,10 @@ class Campaign:
         # Recovery is always seen just after a block. The fault must not always hit that moment.
         time.sleep(self.rng.uniform(0, self.c.block_time_ms / 1000))
         before = self.leader()
-        term = before.status()["term"]
+        status = before.status()
+        term, allowance_ms = status["term"], 0
+        if fault.resembles_slow_block and self.has_staged_slow_block:
+            allowance_ms = max(0, status["progress_deadline_ms"] - 2 * self.c.block_time_ms - ELECTION_MS)
         start = wall_ms()
         quiet = self.conclude(QUIET, self.quiet_since_ms, start, "")
         self.problems, self.machine, self.harmed, self.asked = [], [], set(), []
@@ -283,7 +288,7 @@ class Campaign:
         while self.operator.obeyed:  # the cluster recovers from every fault here by itself
             self.problems.append(f"the operator was told to run {self.operator.obeyed.pop()}")
         self.judge_handovers()
-        outcome = self.conclude(fault, start, self.quiet_since_ms, note, end)
+        outcome = self.conclude(fault, start, self.quiet_since_ms, note, end, allowance_ms)
         self.prove_every_sequencer(fault)
         self.judge_history(start, may_lack_records=fault.group == "disk")
         return quiet, outcome
@@ -374,12 +379,14 @@ class Campaign:
         for h, why in rules.needless_handovers(found, self.asked, self.harmed, blocks_ms, late_ms):
             self.problems.append(f"{h.source} handed over to {h.target} at {h.at_ms}, but {why}")
 
-    def conclude(self, fault, from_ms, to_ms, note, end_ms=0):
+    def conclude(self, fault, from_ms, to_ms, note, end_ms=0, allowance_ms=0):
         """Judges what happened in that time, and keeps the outcome. end_ms: when the fault was over."""
         verdict = self.check(from_ms, to_ms)
         gap, missed = round(verdict["longest_gap_ms"]), verdict["missed_slots"]
         begin, end = verdict["longest_gap_from"] or to_ms, verdict["longest_gap_to"] or to_ms
-        counted = gap
+        counted = gap - allowance_ms
+        if allowance_ms:
+            note += f"; {allowance_ms} ms more are allowed after a slow block"
         if fault.halts:
             times = [end_ms, *(e["t"] for e in self.c.journal_events("acknowledged", end_ms) if e["t"] <= to_ms), to_ms]
             begin, end = max(itertools.pairwise(times), key=lambda pair: pair[1] - pair[0])

@@ -70,7 +70,8 @@ def faults():
         Fault("op-node hangs, leader", hang_until_replaced, "op-node", extra_ms=None, no_missed=False),
         Fault("op-node answers nothing for 0.5 s, leader", switched("leader", 0.5, mute=1), "op-node", extra_ms=1000,
               no_missed=False),
-        *(Fault(f"{what}, leader", switched("leader", 5, **{switch: 1}), "op-node", extra_ms=None, no_missed=False)
+        *(Fault(f"{what}, leader", switched("leader", 5, **{switch: 1}), "op-node", extra_ms=None, no_missed=False,
+                resembles_slow_block=switch != "commit_old_block")
           for what, switch in (("op-node builds nothing", "freeze_head"), ("execution client hangs", "el_hang"),
                                ("all commits are refused", "commit_old_block"))),
         Fault("op-node floods its output, leader", switched("leader", 4, flood=20000), "op-node", same_leader=True),

@@ -369,7 +369,8 @@ def faults():
         Fault("SIGKILL two nodes", two_nodes_kill, "node", extra_ms=None, no_missed=False, halts=True),
         *(Fault(f"clock {'ahead' if step > 0 else 'behind'} by an hour, {role}", clock_step(role, step), "clock", extra_ms=200)
           for step in (3600, -3600) for role in ("leader", "follower")),
-        *(Fault(f"memory limit of {name}, leader", memory_limit(name), "process", extra_ms=None, no_missed=False)
+        *(Fault(f"memory limit of {name}, leader", memory_limit(name), "process", extra_ms=None, no_missed=False,
+                resembles_slow_block=name == "rpcd")  # Consensus never sees a commit that rpcd cannot read.
           for name in WORKERS),
         *(Fault(f"descriptor limit of {name}, leader", descriptor_limit(name, need), "process", extra_ms=None, no_missed=False)
           for name, need in (("supervisor", need_by_supervisor), ("consensus", need_by_consensus), ("healthd", need_by_healthd))),

@@ -41,6 +41,7 @@ def switched(others, seconds, **switches):
 
 def all_stall(ch):
     nodes = leader_and_others(ch, len(ch.c.nodes) - 1)
+    ch.has_staged_slow_block = True
     try:
         for n in nodes:
             n.node_call("sim_set", {"freeze_head": 1})
