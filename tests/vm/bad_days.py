@@ -40,6 +40,7 @@ def begin_with_another_genesis(y):
     y.watch.hashes.clear()
     y.reader.on(first, start)
     y.wait_well()
+    y.wait_safe()  # The first blob stalls every op-node, which must not count against the next step.
     say("data of another genesis was named, and replaced as deploy advised")
 
 
