@@ -338,10 +338,13 @@ static struct stall_result follow_halt(struct stall *s, const struct stall_input
 
 struct stall_result stall_update(struct stall *s, const struct stall_input *in)
 {
+    /* A leader that steps down also asks a voter to campaign, which that voter cannot tell from a transfer. */
+    const bool has_chosen_successor =
+        in->election.election == ELECTION_TRANSFER || in->election.election == ELECTION_STEP_DOWN;
     if (in->is_leader) {
         s->led_term = in->term;
         s->has_transferred = false;
-    } else if (in->election.election == ELECTION_TRANSFER && in->term <= s->led_term + 1) {
+    } else if (has_chosen_successor && in->term <= s->led_term + 1) {
         s->has_transferred = true;
     }
     if (in->node_number == s->gap.head.number)

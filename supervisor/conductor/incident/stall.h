@@ -49,7 +49,7 @@ struct stall {
     bool is_announced;       /* STALL_CONTINUES was returned for this head. */
     uint64_t block_term;     /* The term of the leader that built the last block. */
     uint64_t led_term;       /* The last term in which this node has led. */
-    bool has_transferred;    /* That term has ended with a transfer. */
+    bool has_transferred;    /* That term has ended with a transfer or a step-down. */
     char block_leader[SERVER_ID_SIZE]; /* The leader under which the gap began, or empty. */
     /* The last stall that was returned with STALL_ENDED_BY_BLOCK. */
     int64_t reported_length_ms, reported_at_ms;

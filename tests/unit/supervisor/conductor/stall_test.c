@@ -63,12 +63,11 @@ static void the_last_block_before_a_transfer_ends_a_stall(void **state)
     assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
 }
 
-static void a_leader_reports_the_late_block_that_its_successor_commits(void **state)
+static void hand_over_with_a_late_block(enum election_cause cause)
 {
-    (void)state;
     win(10);
     run_ms(3000);
-    lose_leader(ELECTION_TRANSFER, LEADER_LATE);
+    lose_leader(cause, LEADER_LATE);
     in.term++;
     in.knows_leader = true;
     in.election = (struct cause){0};
@@ -76,6 +75,18 @@ static void a_leader_reports_the_late_block_that_its_successor_commits(void **st
     apply(HEAD_SOURCE_OLD, 11, 2);
     update();
     expect_end(3600, "b was late");
+}
+
+static void a_leader_reports_the_late_block_that_its_successor_commits(void **state)
+{
+    (void)state;
+    hand_over_with_a_late_block(ELECTION_TRANSFER);
+}
+
+static void so_does_a_leader_that_has_stepped_down(void **state)
+{
+    (void)state;
+    hand_over_with_a_late_block(ELECTION_STEP_DOWN);
 }
 
 /* a has committed block 11 on time, and has frozen before its next heartbeat. */
@@ -440,6 +451,7 @@ int main(void)
         cmocka_unit_test_setup(a_witness_keeps_the_account_of_a_short_one, follow),
         cmocka_unit_test_setup(the_last_block_before_a_transfer_ends_a_stall, follow),
         cmocka_unit_test_setup(a_leader_reports_the_late_block_that_its_successor_commits, follow),
+        cmocka_unit_test_setup(so_does_a_leader_that_has_stepped_down, follow),
         cmocka_unit_test_setup(a_block_that_is_learned_late_counts_as_on_time, follow),
         cmocka_unit_test_setup(a_successor_is_not_blamed_for_a_late_leader, follow),
         cmocka_unit_test_setup(a_member_that_missed_the_first_cause_learns_it, follow),
