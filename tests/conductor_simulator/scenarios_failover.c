@@ -115,7 +115,11 @@ void scenario_shared_slowdown(struct world *w)
     const uint64_t backlog = run_and_find_backlog(w, for_ms);
     /* If the head keeps falling behind, each sequencer may try once in each round whether another one is faster. */
     const bool falls_behind = delay_ms / period + OPNODE_SEALING_MS > w->block_time_ms;
-    const uint64_t attempts = falls_behind ? truth_count_sequencers(w) * (1 + for_ms / SLOW_BACKOFF_MS) : 0;
+    /* They may also try if the import of a heavy block makes the next one slow, and the head is stale by then. */
+    const struct slowdown *heavy = &w->hosts[0].opnode.heavy.slowdown;
+    const bool is_slow_twice = earlier(heavy->build_ms, heavy->import_ms) + OPNODE_SEALING_MS > 2 * w->block_time_ms;
+    const uint64_t attempts =
+        falls_behind || is_slow_twice ? truth_count_sequencers(w) * (1 + for_ms / SLOW_BACKOFF_MS) : 0;
     /* If an import ends during the transfer, the successor commits at once, exactly as after a hang. The deadline must
      * not grow after a hang, so the next heavy block may miss it too. */
     expect_transfers(w, leaders, attempts + w->truth.deadline.apparent_hangs - hangs);
