@@ -14,17 +14,10 @@ import tempfile
 import catalog
 import stages
 from jobs import Build, report, supervised, write
+from shard import parse_shard
 
 # The compiler is faster if malloc grows the heap in large steps and uses huge pages.
 COMPILER_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=16777216"
-
-
-def parse_shard(text):
-    """Neighbouring tests take about equally long, so a shard has every Nth test."""
-    part, count = map(int, text.split("/"))
-    if not 1 <= part <= count:
-        raise argparse.ArgumentTypeError(f"there is no part {part} of {count}")
-    return slice(part - 1, None, count)
 
 
 def parse_arguments(command, arguments):
