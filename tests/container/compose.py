@@ -14,9 +14,9 @@ PROJECT = "op-conductor-test"
 class Compose:
     """docker-compose with the compose.yaml of that checkout, under a project name of its own."""
 
-    def __init__(self, command, checkout, base):
+    def __init__(self, command, checkout, variables):
         self.command = [*command, "--file", checkout / "packaging/container/compose.yaml", "--project-name", PROJECT]
-        self.env = {**os.environ, "BASE": base}
+        self.env = {**os.environ, **variables}
 
     def run(self, *args, check=True, timeout_s=120):
         return eng.run([*self.command, *args], check, timeout_s, env=self.env)
@@ -33,7 +33,7 @@ def check_port():
 
 def check_healthy(engine, nodes):
     for n in nodes:
-        cl.wait_for(lambda n=n: engine.inspect(n.reference, "{{.State.Health.Status}}") == "healthy", 30, f"{n.name} to be healthy")
+        cl.wait_for(lambda n=n: engine.is_healthy(n.reference), 30, f"{n.name} to be healthy")
 
 
 def check_log(compose, node):
@@ -88,13 +88,14 @@ def down(compose, engine):
 
 
 def check(engine, command, checkout, base):
-    compose = Compose(command, checkout, base)
-    down(compose, engine)
-    try:
-        play(compose, engine)
-    except (RuntimeError, TimeoutError, AssertionError, OSError):
-        for name in containers.services():
-            compose.container(engine, name).show()
-        raise
-    finally:
+    with engine.serve() as variables:
+        compose = Compose(command, checkout, {**variables, "BASE": base})
         down(compose, engine)
+        try:
+            play(compose, engine)
+        except (RuntimeError, TimeoutError, AssertionError, OSError):
+            for name in containers.services():
+                compose.container(engine, name).show()
+            raise
+        finally:
+            down(compose, engine)

@@ -1,7 +1,13 @@
 """A container engine, podman or docker, with the options that both understand."""
+import contextlib
+import os
+import pathlib
 import resource
 import shutil
 import subprocess
+import tempfile
+
+from local import cl
 
 ENGINES = {"podman": (("podman", "podman"), ("buildah", "buildah")), "docker": (("docker", "docker.io"),)}
 
@@ -18,11 +24,34 @@ class Engine:
             (work / "networks").mkdir(parents=True, exist_ok=True)
             # Its defaults may be above what this shell is allowed.
             files = min(resource.getrlimit(resource.RLIMIT_NOFILE)[1], 65536)
-            self.limits = ["--ulimit", f"nofile={files}:{files}", "--ulimit", "nproc=8192:8192"]
+            self.ulimits = [f"nofile={files}:{files}", "nproc=8192:8192"]
+            self.limits = [f"--ulimit={limit}" for limit in self.ulimits]
             self.isolation = ["--disable-dns"]  # needs a program more; the hosts are named with --add-host
 
     def run(self, *args, check=True, timeout_s=120, **options):
         return run([*self.command, *args], check, timeout_s, **options)
+
+    @contextlib.contextmanager
+    def serve(self):
+        """Yields the variables with which docker-compose reaches this engine."""
+        if self.name == "docker":
+            yield {}
+            return
+        with tempfile.TemporaryDirectory() as directory:
+            socket, settings = pathlib.Path(directory, "socket"), pathlib.Path(directory, "containers.conf")
+            settings.write_text(f"[containers]\ndefault_ulimits = {self.ulimits}\n", encoding="utf-8")
+            with subprocess.Popen([*self.command, "system", "service", "--time=0", f"unix://{socket}"],
+                                  env={**os.environ, "CONTAINERS_CONF": str(settings)}) as service:
+                try:
+                    cl.wait_for(socket.exists, 30, "podman's socket")
+                    yield {"DOCKER_HOST": f"unix://{socket}"}
+                finally:
+                    service.terminate()
+
+    def is_healthy(self, container):
+        if self.name == "podman":  # It leaves the schedule of health checks to systemd, which may not be running.
+            self.run("healthcheck", "run", container, check=False)
+        return self.inspect(container, "{{.State.Health.Status}}") == "healthy"
 
     def inspect(self, container, template):
         return self.run("inspect", "-f", template, container).strip()
