@@ -185,13 +185,14 @@ static bool try_every_change(struct fixture *f)
            try_snapshot(f, 10, false) && try_snapshot(f, 100, true) && try_append(f, 101, 101);
 }
 
-/* Raft takes everything that a start has read for durable, and acknowledges it without another write. */
+/* Raft takes everything that a start has read for durable, and acknowledges it without another write. This stops short
+ * of storage_start(), whose renewal of the inode file also syncs the directory, but is allowed to fail. */
 static void restart(struct world *w)
 {
     const struct driver_recovered *r = &w->running->recovered;
     fixture_close(w->running);
     power_cut_fail_syncs_after(UINT_MAX);
-    fixture_run(w->running);
+    assert_int_equal(fixture_recover(w->running), 0);
     w->term = r->term;
     w->voted_for = r->voted_for;
     w->is_resumed = !storage_identity(w->running->storage)->fresh_bootstrap;
@@ -212,6 +213,7 @@ static void a_restart_after_any_failed_sync(void **state)
         has_failed = !try_every_change(w->running);
         restart(w);
         cut_power(w);
+        assert_int_equal(storage_start(w->running->storage), 0);
         append_until(w, w->last_index + 1);
         assert_true(syncs < 1000);
     }
