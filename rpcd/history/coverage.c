@@ -135,23 +135,27 @@ static void check_go(const struct search *s)
         s->found->has_had_go = s->found->has_had_go || overlaps(s, go_since_ms, UINT64_MAX);
 }
 
-/* The cluster has seen the chain since its first change of sequencer, or since the oldest records that remain. A chain
- * that began with that change had no earlier time. */
-static void check_first_block(const struct search *s, const struct history_entry *first_change)
+/* The cluster has seen the chain since its first change of sequencer, or since the oldest records that remain. */
+static uint64_t find_seen_ms(const struct merged_history *h, const struct history_entry *first_change)
 {
-    const struct merged_history *h = s->history;
     uint64_t seen_ms = first_change != NULL ? first_change->time_ms : UINT64_MAX;
-    const bool is_new_chain = first_change != NULL ? first_change->record->count <= 1 : s->present->head == 0;
     for (const struct history_series *series = h->series; series < h->series + h->series_count; series++)
         if (!is_whole(series))
             seen_ms = min_u64(seen_ms, series->first->time_ms);
+    return seen_ms;
+}
+
+/* A chain that began with the first change of sequencer had no earlier time. */
+static void check_first_block(const struct search *s, const struct history_entry *first_change, uint64_t seen_ms)
+{
+    const bool is_new_chain = first_change != NULL ? first_change->record->count <= 1 : s->present->head == 0;
     if (!is_new_chain && seen_ms > s->period.since_ms && !s->found->lacks_records)
         s->found->has_run_unseen = true;
 }
 
 /* 0.6.0 has recorded neither milestones nor the cluster's time. An upgrade from it is therefore the oldest such record,
- * and a change of the conductor's version. */
-static void check_release(const struct search *s)
+ * and a change of the conductor's version. A restored member also begins with that, but has seen nothing before. */
+static void check_release(const struct search *s, uint64_t seen_ms)
 {
     const struct history_entry *oldest = NULL;
     for (size_t i = 0; i < s->history->count; i++) {
@@ -161,7 +165,7 @@ static void check_release(const struct search *s)
             oldest = e;
     }
     s->found->has_had_old_release = oldest != NULL && strcmp(oldest->record->subject, MILESTONE_VERSION) == 0 &&
-                                    oldest->time_ms > s->period.since_ms;
+                                    oldest->time_ms > max_u64(s->period.since_ms, seen_ms);
 }
 
 void coverage_find(const struct merged_history *h, const struct history_present *present, struct history_period period,
@@ -186,7 +190,8 @@ void coverage_find(const struct merged_history *h, const struct history_present 
     }
     check_tenure(&s, change, NULL);
     check_go(&s);
-    check_release(&s);
-    check_first_block(&s, first_change);
+    const uint64_t seen_ms = find_seen_ms(h, first_change);
+    check_release(&s, seen_ms);
+    check_first_block(&s, first_change, seen_ms);
     ret->begin_ms = max_u64(period.since_ms, min_u64(oldest_ms, period.until_ms));
 }

@@ -273,6 +273,13 @@ static void a_time_that_the_cluster_has_not_seen_is_not_harmless(void **state)
     put(C, 30000, 0, make(RECORDED_MILESTONE, MILESTONE_FIRST_VERSION, "", 0));
     expect(REVIEW_UNKNOWN, 1, "Before the upgrade from 0.6.0");
     expect_between(T0 + 20000, T0 + HOUR_MS, REVIEW_HARMLESS, 1, "Harmless");
+    /* After a restore, the first record of a member with a log is its version too. */
+    begin(state);
+    w.count = 0;
+    start_without_files(A, 20000);
+    put(A, 20000, 0, make(RECORDED_MILESTONE, MILESTONE_VERSION, "", 0));
+    expect(REVIEW_UNKNOWN, 1, "the records are incomplete");
+    assert_false(review.coverage.has_had_old_release);
     begin(state);
     put(A, 20000, 0, event_record_make(RECORDED_OPERATOR, EVENT_ACCEPT_LOSS, ""));
     expect(REVIEW_UNKNOWN, 1, "can lose blocks without a record");
