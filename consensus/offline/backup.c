@@ -120,8 +120,11 @@ static int begin_copy(struct copy *c)
 {
     char parent[sizeof c->to];
     memcpy(parent, c->to, sizeof parent);
-    c->parent_fd = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (c->parent_fd < 0 || !create_partial(c))
+    const char *directory = dirname(parent);
+    c->parent_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (c->parent_fd < 0)
+        return offline_fail(directory, errno == ENOENT ? "create this directory first" : "cannot open it", -errno);
+    if (!create_partial(c))
         return offline_fail(
             c->partial, errno == EEXIST ? "it is left over from an interrupted copy: remove it" : "cannot create it",
             -errno);

@@ -73,7 +73,7 @@ static void print_contents(const struct copy_check *check)
                "not say whether the conductor has deleted them itself.\n",
                p->evicted_up_to);
     if (p->damaged_safe > 0)
-        printf("The payloads of %" PRIu64 " safe blocks are damaged. L1 has those blocks, but check the disk.\n",
+        printf("Safe blocks with a damaged payload: %" PRIu64 ". L1 has those blocks, but check the disk.\n",
                p->damaged_safe);
 }
 

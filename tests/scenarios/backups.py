@@ -158,6 +158,8 @@ def a_member_without_a_log_has_no_backup(s):
     cl.wait_for((storage_of(node) / "identity").exists, 10, "its storage")
     said = node.ctl("backup", storage_of(node), s.c.dir / "backup", code=1)
     assert "lacks all blocks" in said and "wait-ready" in said, said
+    said = node.ctl("backup", storage_of(node), s.c.dir / "absent/backup", code=1)
+    assert f"{s.c.dir}/absent: " in said and "create" in said and "partial" not in said, said
 
 
 def back_up_until(s, is_done):
