@@ -41,6 +41,22 @@ static struct msg_status_report report(void)
     return record;
 }
 
+static uint64_t orphaned_since(enum head_position kind, uint64_t now_ns)
+{
+    page = (struct page_consensus){.assessed_head = block(7), .head_position = kind};
+    position_update(&tracked, &health, &page, now_ns);
+    return tracked.orphaned_ns;
+}
+
+static void test_a_lapse_of_the_evidence_does_not_restart_the_time_on_orphaned_blocks(void **state)
+{
+    (void)state;
+    assert_int_equal(orphaned_since(POSITION_ON_ORPHANED, THEN), THEN);
+    (void)orphaned_since(POSITION_ON_CHAIN, THEN + S);
+    assert_int_equal(orphaned_since(POSITION_ON_ORPHANED, THEN + (2 * S)), THEN);
+    assert_int_equal(orphaned_since(POSITION_REWOUND, THEN + (3 * S)), 0);
+}
+
 static void test_a_position_is_about_one_head(void **state)
 {
     static const struct {
@@ -173,6 +189,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(test_a_position_is_about_one_head),
+        T(test_a_lapse_of_the_evidence_does_not_restart_the_time_on_orphaned_blocks),
         T(test_a_rewind_expires_as_evidence),
         T(test_a_silent_op_node_is_no_evidence),
         T(test_a_head_is_not_reported_with_the_chain_of_an_earlier_op_node),

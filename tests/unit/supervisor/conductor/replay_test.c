@@ -1,6 +1,8 @@
 /* The follower "a" lacks blocks. "b" leads: it has committed block 11, and acknowledged block 10. */
 #include "fixture.h"
 
+#include "supervisor/conductor/observe/gossip.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <unistd.h>
@@ -170,6 +172,17 @@ static void a_replay_that_finds_derived_blocks_is_no_evidence_for_gossip(void **
     expect_replay(7, 10, 0);
     fake_run_ms(f, 500);
     assert_int_equal(f->record.failover.gossip, GOSSIP_UNKNOWN);
+}
+
+/* Each replay tells on which head it has begun, which for the first one can be below the derived block. */
+static void nor_are_two_replays_in_a_row(void **state)
+{
+    (void)state;
+    struct gossip g = {.accounted_number = 5};
+    gossip_on_derived_head(&g, 10);
+    gossip_on_head(&g, 7, 1);
+    gossip_on_head(&g, 10, 2);
+    assert_int_equal(gossip_of_follower(&g, 2), GOSSIP_UNKNOWN);
 }
 
 static void gossip_is_tested_again_as_soon_as_the_chain_has_caught_up(void **state)
@@ -420,6 +433,7 @@ int main(void)
         TF(the_report_overtakes_the_commit_index),
         TF(blocks_from_l1_end_the_evidence_for_gossip),
         TF(a_replay_that_finds_derived_blocks_is_no_evidence_for_gossip),
+        TF(nor_are_two_replays_in_a_row),
         TF(gossip_is_tested_again_as_soon_as_the_chain_has_caught_up),
         TF(a_backlog_is_no_evidence_against_gossip),
         TF(the_first_block_after_a_hang_tests_gossip),
