@@ -270,6 +270,8 @@ def a_dead_replica_prevents_no_shadow_switch(s):
             n.stop()
             s.start(n)
             n.wait_consensus()
+        # Restarted voters have forgotten their lease grants, so the new leader waits longer than the command does.
+        cl.wait_for(lambda: any((n.try_status() or {}).get("leader_ready") for n in t.nodes), 20, "a ready leader")
         for command, mode in (("take-over", "on"), ("hand-back", "off")):
             t.wait_switchable(mode)
             t.switch(command)
