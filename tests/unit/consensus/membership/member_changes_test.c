@@ -29,7 +29,7 @@ static struct {
     struct membership latest, committed; /* committed.index 0: the latest one is committed */
     peer_probe_fn on_probe;
     uint64_t term, late_ms;
-    bool leads;
+    bool leads, transfers;
     uint64_t replica_id;
     uint32_t silent;    /* by place */
     uint64_t needed_id; /* The member whose payloads the others lack. */
@@ -44,6 +44,7 @@ struct driver_view core_view(const struct core *core)
     (void)core;
     return (struct driver_view){.state = f.leads ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER,
                                 .term = f.term,
+                                .transferring = f.transfers,
                                 .membership = &f.latest,
                                 .committed_membership = f.committed.index != 0 ? &f.committed : &f.latest};
 }
@@ -87,6 +88,8 @@ const struct storage_identity *storage_identity(const struct storage *s)
 int driver_member_remove(struct driver *d, uint64_t now_ms, uint64_t id)
 {
     (void)d, (void)now_ms, (void)id;
+    if (f.transfers)
+        return OC_ETRANSFER;
     f.submitted++;
     f.latest.index = 20;
     return 0;
@@ -415,6 +418,23 @@ static void a_request_to_promote_a_replica_does_not_cancel_a_replacement(void **
     assert_int_equal(f.submitted, 1);
 }
 
+/* The new member is in the configuration by then, so the caller must not be told that nothing has happened. */
+static void a_transfer_after_the_first_entry_is_no_refusal(void **state)
+{
+    (void)state;
+    ask(MEMBER_ADD_VOTER, "d", true);
+    f.on_probe(&f.node.member_changes, 0, &(struct frame_hello){.raft_id = 4, .name = "d"}, NULL);
+    run_until_submitted();
+    f.latest.members[f.latest.count++] = (struct member){.id = 4, .role = MEMBER_SPARE, .address = "d@host:4"};
+    f.transfers = true;
+    log_wait_on_applied(&f.node.core, 20, 7, PROPOSAL_ACCEPTED, 0);
+    member_changes_on_view(&f.node.core, &f.node.member_changes);
+    assert_int_equal(f.answers, 0);
+    f.leads = f.transfers = false;
+    member_changes_on_view(&f.node.core, &f.node.member_changes);
+    assert_int_equal(f.answer.rc, OC_ELOST);
+}
+
 #define T(name) cmocka_unit_test_setup(name, setup)
 
 int main(void)
@@ -422,6 +442,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_change_succeeds_when_it_is_committed),
         T(a_lost_change_is_no_success),
+        T(a_transfer_after_the_first_entry_is_no_refusal),
         T(a_majority_stays_alive),
         T(a_removal_waits_for_a_short_fetch),
         T(a_forced_change_skips_the_quorum_check),
