@@ -75,11 +75,18 @@ static bool enter_level(struct node *n, unsigned level)
     return false;
 }
 
+/* The worker exits only after the current loop iteration. Anything that it stored behind a dropped entry until then
+ * would leave a gap in the log, which the next start takes for damage. */
+static bool may_store(struct node *n, unsigned level)
+{
+    return !n->core.is_exiting && join_sender_cluster(n) && enter_level(n, level);
+}
+
 static void io_append(void *ctx, uint64_t index, struct entry *e)
 {
     struct node *n = ctx;
     core_note_logged_entry(&n->core, e);
-    if (join_sender_cluster(n) && enter_level(n, proposal_entry_level(e)))
+    if (may_store(n, proposal_entry_level(e)))
         storage_append(n->core.storage, index, e);
 }
 
@@ -92,7 +99,7 @@ static void io_truncate(void *ctx, uint64_t from_index)
 static void io_save_snapshot(void *ctx, struct snapshot *s, uint64_t keep_from, bool install)
 {
     struct node *n = ctx;
-    if (join_sender_cluster(n) && enter_level(n, state_snapshot_level(s)))
+    if (may_store(n, state_snapshot_level(s)))
         storage_save_snapshot(n->core.storage, s, keep_from, install);
 }
 

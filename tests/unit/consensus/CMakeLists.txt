@@ -48,6 +48,8 @@ foreach(name retained_payloads fetch_payloads)
   oc_add_unit_test(consensus_${name} SOURCES backfill/${name}_test.c backfill/backfill_rig.c state/make_record.c
                    LIBS oc_consensus_node)
 endforeach()
+oc_add_unit_test(consensus_node_callbacks SOURCES node_callbacks_test.c disk/storage_support.c
+                 LIBS oc_consensus_node oc_consensus_peers head_examples)
 oc_add_unit_test(consensus_quorum_check SOURCES membership/quorum_check_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_member_changes SOURCES membership/member_changes_test.c LIBS oc_consensus_node oc_consensus_peers)
 oc_add_unit_test(consensus_election_preference SOURCES election_preference_test.c LIBS oc_consensus_node oc_consensus_peers)
