@@ -2,6 +2,7 @@
 #ifndef OC_SUPERVISOR_CONDUCTOR_BATCHER_CHAIN_VIEW_H
 #define OC_SUPERVISOR_CONDUCTOR_BATCHER_CHAIN_VIEW_H
 
+#include "shared/proto/reason_codes.h"
 #include "shared/shm/page_members.h"
 #include "supervisor/conductor/observe/facts.h"
 
@@ -27,11 +28,12 @@ static inline bool chain_view_has_leader(const struct facts *f)
     return f->cluster.view.leader_id[0] != '\0';
 }
 
-/* Returns whether this node is known to be no member. */
+/* Returns whether this node is known to be no member. One that catches up for its promotion is a member. */
 static inline bool chain_view_is_outsider(const struct facts *f)
 {
     const struct page_consensus *view = &f->cluster.view;
-    return view->non_member_reason != 0 || (view->server_count > 0 && cluster_own_bit(&f->cluster) == 0);
+    const bool is_excluded = view->non_member_reason != REASON_NONE && view->non_member_reason != REASON_CATCHING_UP;
+    return is_excluded || (view->server_count > 0 && cluster_own_bit(&f->cluster) == 0);
 }
 
 /* Returns whether an op-node that has derived up to the L1 block `current_l1` is still reading old ones. The margin

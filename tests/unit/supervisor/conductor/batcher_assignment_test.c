@@ -1,6 +1,7 @@
 #include "supervisor/conductor/batcher/assignment.h"
 
 #include "shared/base/err.h"
+#include "shared/proto/reason_codes.h"
 #include "tests/unit/supervisor/conductor/batcher_fixture.h"
 
 static struct assignment_state a;
@@ -202,10 +203,11 @@ static void requests_are_checked(void **state)
     f.cluster.leadership = LEADERSHIP_UNKNOWN;
     view->leader_id[0] = '\0';
     assert_int_equal(request(ADMIN_BATCHER_MOVE, "a"), OC_ENOTLEADER);
-    view->non_member_reason = 1;
+    view->non_member_reason = REASON_REMOVED;
     assert_int_equal(request(ADMIN_BATCHER_TAKE, ""), OC_ECONFLICT);
-    view->non_member_reason = 0;
+    view->non_member_reason = REASON_CATCHING_UP; /* It is being promoted. */
     assert_int_equal(request(ADMIN_BATCHER_TAKE, ""), 0);
+    view->non_member_reason = REASON_NONE;
     assert_string_equal(a.known.holder, "a");
     f.cluster.leadership = LEADERSHIP_HERE;
     assert_int_equal(seconds_until_change(100), -1);
