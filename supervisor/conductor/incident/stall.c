@@ -268,7 +268,9 @@ static void follow_old_blocks(struct stall *s, const struct stall_input *in, con
 static struct stall_result follow_own_block(struct stall *s, const struct stall_input *in, const struct head_run *run)
 {
     const int64_t at_ms = (int64_t)run->first_ms;
-    if (s->gap.head.number == 0)
+    /* A consensus worker that has hung can still commit one block, while op-node has long followed a successor. */
+    const bool was_replaced = s->has_outside_blocks && in->node_number > run->last.number + 1;
+    if (s->gap.head.number == 0 || was_replaced)
         return (struct stall_result){0};
     /* The log drops its blocks while the Go op-conductor is in charge, and then continues with any block. */
     if (run->first_number > s->gap.head.number + 1)
@@ -322,13 +324,25 @@ struct stall_result stall_follow_run(struct stall *s, const struct stall_input *
 
 /* ---- halts ---- */
 
+/* A member that was away gets old blocks as if they were new, and the others' reports then correct its time. In a halt,
+ * they no longer report on that gap. */
+static bool may_have_seen_block_late(const struct stall *s, const struct stall_input *in)
+{
+    const int64_t seen_age_ms = in->now_ms - s->gap.since_ms, timestamp_ms = find_timestamp_ms(s, in, 0, 0);
+    return seen_age_ms < (int64_t)LIMIT_RESPONSE_MS && timestamp_ms != 0 &&
+           in->wall_ms - timestamp_ms > seen_age_ms + (int64_t)LIMIT_CLOCK_SKEW_MS;
+}
+
 static struct stall_result follow_halt(struct stall *s, const struct stall_input *in)
 {
     struct stall_result result = {0};
     if (in->is_leader && stall_is_ongoing(s, in))
         result = make_result(STALL_ENDED_BY_HALT, &s->gap, in->now_ms);
-    if (!s->gap.follows_halt)
+    if (!s->gap.follows_halt) {
         s->before_halt = s->gap;
+        if (may_have_seen_block_late(s, in))
+            s->before_halt.basis = STALL_BASIS_NONE;
+    }
     begin_gap(
         s, (struct gap){.head = s->gap.head, .since_ms = in->now_ms, .basis = STALL_BASIS_SEEN, .follows_halt = true});
     s->block_term = in->term; /* An election before or during the halt explains nothing that follows it. */

@@ -273,6 +273,33 @@ static void a_suspended_supervisor_finds_exactly_the_stalls_that_it_has_missed(v
     assert_int_equal(last.gap.head.number, 23);
 }
 
+/* This node returns in a halt, and only then gets the last block before it. */
+static void the_whole_gap_of_a_halt_counts_from_a_block_that_was_learned_late(void **state)
+{
+    (void)state;
+    in.now_ms += 17000;
+    apply(HEAD_SOURCE_LEADER, 11, 16);
+    update();
+    in.is_halted = true;
+    run_ms(4000);
+    win(11);
+    in.is_halted = false;
+    commit();
+    assert_int_equal(whole_ms, 20000);
+}
+
+/* Its consensus worker wakes, and commits the block in flight before it learns of the successor. */
+static void a_leader_that_has_hung_reports_no_stall_while_its_op_node_got_blocks(void **state)
+{
+    (void)state;
+    win(10);
+    commit();
+    in.node_number = 16;
+    run_ms(5000);
+    commit();
+    assert_int_equal(counts[STALL_ENDED_BY_BLOCK], 0);
+}
+
 static void adopted_blocks_after_a_restore_are_no_stall(void **state)
 {
     (void)state;
@@ -452,6 +479,8 @@ int main(void)
         cmocka_unit_test_setup(the_last_block_before_a_transfer_ends_a_stall, follow),
         cmocka_unit_test_setup(a_leader_reports_the_late_block_that_its_successor_commits, follow),
         cmocka_unit_test_setup(so_does_a_leader_that_has_stepped_down, follow),
+        cmocka_unit_test_setup(a_leader_that_has_hung_reports_no_stall_while_its_op_node_got_blocks, follow),
+        cmocka_unit_test_setup(the_whole_gap_of_a_halt_counts_from_a_block_that_was_learned_late, follow),
         cmocka_unit_test_setup(a_block_that_is_learned_late_counts_as_on_time, follow),
         cmocka_unit_test_setup(a_successor_is_not_blamed_for_a_late_leader, follow),
         cmocka_unit_test_setup(a_member_that_missed_the_first_cause_learns_it, follow),
