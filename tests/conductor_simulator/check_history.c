@@ -70,7 +70,9 @@ void check_history_note_acknowledged(struct host *h, uint64_t number, bool is_la
     t->current.limit_ms = later(t->current.limit_ms, find_limit_ms(h));
     if (t->current.begin_ms != 0)
         t->gaps = append(t->gaps, &t->gap_count, &t->current, sizeof t->current);
-    t->current = (struct true_gap){.begin_ms = h->world->now_ms, .limit_ms = find_limit_ms(h)};
+    const uint64_t true_ms = world_true_ms(h->world), slot_ms = h->world->blocks[h->world->acked_at[number]].slot_ms;
+    t->current = (struct true_gap){
+        .begin_ms = h->world->now_ms, .limit_ms = find_limit_ms(h), .ahead_ms = later(slot_ms, true_ms) - true_ms};
 }
 
 void check_history_note_crash(struct host *h)
@@ -156,8 +158,8 @@ static void check_gap_is_shown(struct world *w, const struct review *review, con
         if (r->code == STALL_LENGTH_UNKNOWN)
             return;
         shown_ms += overlap_ms(gap, s);
-        if (r->code == STALL_LENGTH_ESTIMATED)
-            slack_ms += LIMIT_CLOCK_SKEW_MS;
+        if (r->code == STALL_LENGTH_ESTIMATED) /* No member has seen the block, so only its timestamp dates it. */
+            slack_ms += later(LIMIT_CLOCK_SKEW_MS, gap->ahead_ms);
     }
     if (shown_ms == 0 || shown_ms + slack_ms < length_ms)
         world_fail(w, "the history shows %" PRIu64 " ms of the stall from %" PRIu64 " to %" PRIu64 " ms", shown_ms,

@@ -14,6 +14,7 @@ struct true_gap {
     uint64_t number;         /* The block that ends it. */
     unsigned unacknowledged; /* The blocks that were committed in it without an acknowledgement. */
     uint64_t limit_ms;       /* A longer gap is a stall. */
+    uint64_t ahead_ms;       /* How far the timestamp of the block before it was in the future. */
     bool has_adoption, has_crash;
     const struct host *builder;
     bool is_builder_lost; /* Its conductor ended before the supervisor could learn of the block. */
