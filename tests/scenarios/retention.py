@@ -63,7 +63,7 @@ def fetching_slowly(s):
         wait_vote(new)
         s.wait_ready(new)
         # The others count the copies again only with their next status report.
-        cl.wait_for(lambda: all(node.status()["kept"]["awaited"] for node in s.c.nodes), 5, "all to await the new voter")
+        cl.wait_for(lambda: all(node.status()["kept"]["awaited"] for node in s.c.nodes), 5, "all to await it")
         yield network
         s.c.stop()
 
