@@ -57,7 +57,7 @@ static uint64_t find_limit_ms(const struct host *h)
     return 2 * later(h->world->block_time_ms, earlier(inspect_block_time_ms(h->conductor), 1000));
 }
 
-void check_history_note_acknowledged(struct host *h, uint64_t number, bool is_late)
+void check_history_note_acknowledged(struct host *h, uint64_t number, uint64_t slot_ms, bool is_late)
 {
     struct true_history *t = &h->world->history;
     if (is_late) { /* It is no progress: the sequencer that has built it belongs to an earlier term. */
@@ -70,7 +70,7 @@ void check_history_note_acknowledged(struct host *h, uint64_t number, bool is_la
     t->current.limit_ms = later(t->current.limit_ms, find_limit_ms(h));
     if (t->current.begin_ms != 0)
         t->gaps = append(t->gaps, &t->gap_count, &t->current, sizeof t->current);
-    const uint64_t true_ms = world_true_ms(h->world), slot_ms = h->world->blocks[h->world->acked_at[number]].slot_ms;
+    const uint64_t true_ms = world_true_ms(h->world);
     t->current = (struct true_gap){
         .begin_ms = h->world->now_ms, .limit_ms = find_limit_ms(h), .ahead_ms = later(slot_ms, true_ms) - true_ms};
 }

@@ -41,7 +41,7 @@ struct true_history {
 
 /* An entry has changed the head. It was applied for the first time anywhere. */
 void check_history_note_head(struct world *w, uint64_t index, uint32_t old_head, uint32_t head, bool is_commit);
-void check_history_note_acknowledged(struct host *h, uint64_t number, bool is_late);
+void check_history_note_acknowledged(struct host *h, uint64_t number, uint64_t slot_ms, bool is_late);
 /* Its supervisor or its consensus worker is about to end. */
 void check_history_note_crash(struct host *h);
 /* The conductor_io.record of the host `ctx`. */

@@ -156,7 +156,7 @@ void check_acknowledged(struct host *h, uint32_t block, uint64_t index)
         truth_note_block(h);
         builder_note_acknowledged(w, b);
     }
-    check_history_note_acknowledged(h, b->id.number, is_late);
+    check_history_note_acknowledged(h, b->id.number, b->slot_ms, is_late);
     *at = block;
     b->acked_ms = w->now_ms;
     world_log(w, h, "block %" PRIu64 " (%u) is acknowledged%s, on origin %" PRIu64 " (%u)", b->id.number, block,
